@@ -68,6 +68,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     package static let batchedCopies = Features(rawValue: 1 << 5)
     /// The node saves a stop with the state, and signals wakes to readers. Releases before 1.2 do neither.
     package static let savedStops = Features(rawValue: 1 << 6)
+    /// The node runs activities. An earlier release gives them up.
+    package static let activities = Features(rawValue: 1 << 7)
     /// The node reads a result from several frames.
     package static let largeResults = Features(rawValue: 1 << 10)
 }

@@ -9,7 +9,7 @@ extension Agenda {
         if once.awaitsCommit { wantsCommit = true }
         if let verdict = state.verdict(on: once, at: wall) { return verdict }
         switch once {
-        case .cursor: return .run
+        case .cursor, .activity: return .run
         case .send: break
         case .key(_, _, let terms):
             let horizon = max(state.digests.horizon, wall.later(by: .zero - settings.keys.time))
@@ -27,14 +27,14 @@ extension Agenda {
         guard let reply else { return }
         let fits = reply.bytes.count <= Limits.keptReplyBytes
         switch once {
-        case .cursor, .forget: return
+        case .cursor, .forget, .activity: return
         case .key(let key, let fingerprint, let terms):
             let expires = expiry(ofKeyBorn: terms.born, at: wall)
             var answer = KeptAnswer(fits ? .whole(reply) : .gone, to: fingerprint, expires: expires)
             answer.terms = terms
             record(.key(state.name(of: key, terms, at: wall), answer))
             forgetKeys(at: wall)
-        case .send(let id, let wantsAnswer):
+        case .send(let id, let wantsAnswer, _):
             guard !reply.isFailure || (wantsAnswer && fits) else { return }
             // A parcel that comes twice changes nothing, and a receipt would only prolong the heir's life.
             if state.received[id.origin]?.number ?? 0 < id.number, !settings.isHeir {
@@ -111,7 +111,7 @@ extension LibraryState {
     /// - Returns: `nil` unless the call is known.
     package func verdict(on once: Once, at wall: WallTime) -> Agenda.Verdict? {
         switch once {
-        case .cursor, .forget: return nil
+        case .cursor, .forget, .activity: return nil
         case .key(let key, let fingerprint, let terms):
             let name = name(of: key, terms, at: wall)
             if let kept = keys[name], kept.expires > wall {
@@ -119,7 +119,7 @@ extension LibraryState {
             }
             guard let digest = digest(of: name, at: wall) else { return nil }
             return digest.fingerprint == UInt32(truncatingIfNeeded: fingerprint) ? .answer(.gone) : .mismatch
-        case .send(let id, _):
+        case .send(let id, _, _):
             guard let receipt = received[id.origin], receipt.number >= id.number else { return nil }
             return .answer(.whole(receipt.number == id.number ? receipt.answer ?? .empty : .empty))
         }
@@ -144,8 +144,8 @@ extension Once {
     fileprivate var subject: Once {
         switch self {
         case .key(let key, _, _): .key(key, fingerprint: 0)
-        case .send(let id, _): .send(id)
-        case .forget, .cursor: self
+        case .send(let id, _, _): .send(id)
+        case .forget, .cursor, .activity: self
         }
     }
 }

@@ -7,5 +7,6 @@ extension Agenda {
         for send in state.allSends { apply(.sendRemoved(send.receiver)) }
         for key in state.endedSends.keys.sorted() { apply(.receiverForgot(key)) }
         (courier, ending.heir) = (Courier(after: courier), nil)
+        resumeActivities()
     }
 }

@@ -82,19 +82,34 @@ struct Courier: Sendable {
 // last number of each origin, and is told to forget it once no instance can repeat the send. For that, an attempt
 // begins only within `Limits.sendConfirmation` of a commit, which an instance that was replaced cannot get.
 extension Agenda {
-    /// - Parameter sender: the process that a system process makes it for.
     package mutating func send(
-        _ call: KeptCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, for sender: ChildID? = nil
+        _ call: KeptCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, deadline: Duration? = nil
     ) throws(HubError) {
         var send = KeptSend(SendID(origin, courier.lastNumber + 1), to: receiver, call, start: start)
-        (send.then, send.sender) = (then, sender)
-        guard call.arguments.count + (start?.arguments.count ?? 0) <= Limits.argumentBytes else {
-            let why = "the arguments of a send and of its receiver's start exceed \(Limits.argumentBytes) bytes"
+        (send.then, send.deadline) = (then, deadline)
+        try add(send)
+    }
+
+    /// Makes a new send of a dead letter, for the process that made that.
+    package mutating func retry(_ letter: KeptSend) throws(HubError) {
+        var send = KeptSend(
+            SendID(origin, courier.lastNumber + 1), to: letter.receiver, letter.call, start: letter.start)
+        (send.sender, send.deadline, send.firstID) = (letter.sender, letter.deadline, letter.firstID ?? letter.id)
+        try add(send)
+    }
+
+    private mutating func add(_ send: KeptSend) throws(HubError) {
+        guard send.call.arguments.count + (send.start?.arguments.count ?? 0) <= Limits.argumentBytes else {
+            let what =
+                send.isActivity
+                ? "the properties of an activity" : "the arguments of a send and of its receiver's start"
+            let why = "\(what) exceed \(Limits.argumentBytes) bytes"
             throw HubError(.tooLarge, why, outcome: .notExecuted)
         }
         guard hasRoom(for: send) else {
             let size = "\(state.sendCount) sends with \(state.sendBytes) bytes"
-            let why = "the process's outbox is full for \(receiver.child): \(size)"
+            let why =
+                "the process's outbox is full for \(send.isActivity ? send.call.method.rawValue : send.receiver.child.rawValue): \(size)"
             throw HubError(.overloaded, why, outcome: .notExecuted)
         }
         courier.lastNumber += 1
@@ -120,22 +135,37 @@ extension Agenda {
     }
 
     mutating func enqueue(_ send: KeptSend) {
-        if state.sends[send.receiver] == nil { courier.ready.append(send.receiver) }
+        if state.sends[send.receiver] == nil { resume(send.receiver) }
         record(.send(send))
         wantsCommit = true
     }
 
     mutating func resumeSends() {
         courier = Courier(after: courier)
-        courier.ready = Deque(state.sends.keys.sorted())
+        courier.ready = Deque(state.sends.keys.filter { $0.kind != .activity }.sorted())
         for (_, send) in state.endedSends.sorted(by: { $0.key < $1.key }) { courier.watch(send) }
+        resumeActivities()
+    }
+
+    mutating func resumeActivities() {
+        activities = ActivityBook(after: activities)
+        if state.activityCount == 0 { return }
+        let all = state.sends.values.compactMap(\.first).filter(\.isActivity)
+        activities.unseen = Deque(all.sorted { $0.id < $1.id }.map(\.receiver))
+    }
+
+    /// Goes on with the first send of a lane.
+    private mutating func resume(_ receiver: Receiver) {
+        if receiver.kind == .activity { activities.unseen.append(receiver) } else { courier.ready.append(receiver) }
     }
 
     var dueOfSends: WallTime? {
         var due: WallTime?
         for lane in state.sends.values {
-            guard let first = lane.first, first.abandoned == nil, first.failures.retryAt > 0 else { return 0 }
-            due = min(due ?? .max, first.failures.retryAt)
+            guard let first = lane.first, first.abandoned == nil,
+                let time = first.isActivity ? self.due(ofActivity: first) : first.failures.retryAt, time > 0
+            else { return 0 }
+            due = min(due ?? .max, time)
         }
         return due
     }
@@ -192,7 +222,7 @@ extension Agenda {
     private var callsBack: Bool { !isOrphan && !state.isStopAsked }
 
     /// The answer becomes a timer that is due, in the snapshot that lacks the send.
-    private mutating func callBack(_ send: KeptSend, with answer: CallBack.Answer, at wall: WallTime) -> Bool {
+    mutating func callBack(_ send: KeptSend, with answer: CallBack.Answer, at wall: WallTime) -> Bool {
         guard callsBack, let call = send.then?.call(with: answer) else { return false }
         record(.timer(KeptTimer(CallBack.timer(for: send.id), call, at: wall)))
         return true
@@ -206,13 +236,19 @@ extension Agenda {
         }
     }
 
-    /// Gives up the first send of a lane if its next attempt fails too.
+    /// Gives up the first send of a lane if its next attempt fails too. An activity makes no further attempt.
     ///
+    /// - Parameter id: that of a send, or the key of an activity.
     /// - Returns: whether the outbox still has it at the head of a lane.
     package mutating func giveUp(send id: String) -> Bool {
-        guard let send = state.sends.values.lazy.compactMap(\.first).first(where: { $0.id.text == id }),
-            !send.receiver.kind.isSystem
-        else { return false }
+        let found = state.sends.values.lazy.compactMap(\.first).first {
+            $0.id.text == id || ($0.isActivity && $0.receiver.child.rawValue == id)
+        }
+        guard let send = found, !send.receiver.kind.isSystem else { return false }
+        if send.isActivity, courier.lanes[send.receiver] == nil {
+            if send.abandoned == nil, !ending.isFrozen { abandon(send) }
+            return true
+        }
         let fresh = Courier.Lane(mayHaveRun: mayHaveRun(send))
         courier.lanes[send.receiver, default: fresh].isDropped = true
         return true
@@ -280,6 +316,7 @@ extension Agenda {
     /// The node leaves, and no other has the sends of this orphan. Those that are not under way are given up.
     package mutating func abandonSends() {
         courier.isLeaving = true
+        resumeActivities()
         while let receiver = courier.paused.popDue(at: .distantFuture) ?? courier.failed.popDue(at: .distantFuture) {
             courier.ready.append(receiver)
         }
@@ -297,27 +334,30 @@ extension Agenda {
             remove(send, at: wall, goesOn: false)
             (isChanged, lane) = (true, send.receiver)
         }
-        if let lane, state.sends[lane] != nil { courier.ready.append(lane) }
+        if let lane, state.sends[lane] != nil { resume(lane) }
         return letters
     }
 
     /// The next snapshot saves this. If none does, the successor repeats the send, and the receiver ignores it.
-    private mutating func remove(_ send: KeptSend, at wall: WallTime, goesOn: Bool = true) {
+    mutating func remove(_ send: KeptSend, at wall: WallTime, goesOn: Bool = true) {
         apply(.sendRemoved(send.receiver))
         courier.untried.remove(send.id)
-        let quiet = wall.later(by: Limits.sendConfirmation + settings.callDeadline + Limits.sendMargin)
-        let ended = EndedSend(send.id, to: send.receiver, method: send.call.method, due: quiet)
-        if send.receiver.kind != .heir {
+        let quiet = wall.later(
+            by: Limits.sendConfirmation + (send.deadline ?? settings.callDeadline) + Limits.sendMargin)
+        var ended = EndedSend(send.id, to: send.receiver, method: send.call.method, due: quiet)
+        ended.due = max(quiet, state.endedSends[ended.key]?.due ?? 0)
+        // An activity leaves no receipt. Only an heir remembers it, because its parcel may come again.
+        if send.receiver.kind != .heir, !send.isActivity || settings.isHeir {
             apply(.sendEnded(ended))
             courier.watch(ended)
         }
         courier.lanes[send.receiver] = nil
         guard goesOn, let next = state.sends[send.receiver]?.first else { return }
         // The receiver keeps only its last answer.
-        if send.then != nil {
+        if send.then != nil, !send.isActivity {
             courier.lanes[send.receiver] = Courier.Lane(mayHaveRun: mayHaveRun(next), serial: lastSerial + 1)
         }
-        courier.ready.append(send.receiver)
+        resume(send.receiver)
     }
 }
 

@@ -57,10 +57,13 @@ extension Agenda {
     /// take no calls until this process has ended. Repeats of its keys do not wait for a send that has failed.
     mutating func nextOfStop(_ step: inout Step, at now: Instant, isInTurn: Bool) {
         guard state.isStopAsked, !isOrphan, !isInTurn, running.isEmpty else { return }
-        let left = state.sendCount
+        // Activities may take days, so they go to the heir at once.
+        let left = state.sendCount - (ending.heir == nil ? 0 : state.activityCount)
         if ending.delivering?.left != left { ending.delivering = (left, now.advanced(by: Limits.pauseLimit)) }
         let until = ending.delivering?.until ?? now
-        let isFailing = courier.lanes.keys.contains { state.sends[$0]?.first?.failures.count ?? 0 > 0 }
+        let isFailing = courier.lanes.keys.contains {
+            $0.kind != .activity && state.sends[$0]?.first?.failures.count ?? 0 > 0
+        }
         let needsHeir = until <= now || state.hasLeftSends || (isFailing && !state.keys.isEmpty)
         step.stops = left == 0 || (needsHeir && ending.heir != nil)
         ending.isDue = step.stops && ending.isPostponed
@@ -89,6 +92,7 @@ extension Agenda {
             debt.isUntried =
                 courier.lanes.removeValue(forKey: send.receiver)?.mayHaveRun != true && send.id.origin == origin
                 && !courier.attempts.contains(send.id)
+            if send.isActivity { debt.isUntried = send.failures.count == 0 }
             debts.append(.send(debt))
             apply(.sendRemoved(send.receiver))
         }
@@ -124,7 +128,7 @@ extension Agenda {
     /// Whether the heir must be asked about a send even if nothing shows a stop. The send is so old that a store may have
     /// deleted the tombstone, as after a late restore.
     package func needsHeir(toJudge once: Once, at wall: WallTime) -> Bool {
-        guard case .send(let id, _) = once, settings.hasCopies, !hasAskedHeir else { return false }
+        guard case .send(let id, _, _) = once, settings.hasCopies, !hasAskedHeir else { return false }
         let horizon = WakeHint.time(of: wall.later(by: .zero - Limits.trustedTombstone))
         return id.origin.time >> 16 < horizon && state.verdict(on: once, at: wall) == nil
     }
@@ -141,6 +145,8 @@ extension Agenda {
             case .send(var send) where known.insert(send.id).inserted:
                 let ended = state.endedSends[EndedSend.Key(send.receiver, send.id.origin)]
                 guard ended.map({ $0.id < send.id }) ?? true else { continue }
+                // Release 1.1 reads a stopped record without a fence, so an attempt may have begun since.
+                if send.isActivity, !send.isUntried { send.failures.count = max(1, send.failures.count) }
                 if exchange(&send.isUntried, with: false) { courier.untried.insert(send.id) }
                 enqueue(send)
                 courier.inheritedSerial = lastSerial + 1

@@ -19,6 +19,8 @@ package struct AgendaSettings: Equatable, Sendable {
     package var expiry: Duration?
     /// How long one attempt of a send may take.
     package var callDeadline = Limits.callDeadline
+    /// The activities that this node can run.
+    package var activities: [MethodName: ActivityTerms] = [:]
 
     package init() {}
 }
@@ -28,7 +30,7 @@ package struct AgendaSettings: Equatable, Sendable {
 ///
 /// A *commit* is a snapshot that all copies hold. Nothing leaves the process before its commit, because a crash could
 /// still undo it. The driver reports each turn's end, waits for the copies if that returns a ``Commit``, and then
-/// performs ``next(at:wall:isInTurn:)``.
+/// performs ``next(at:wall:isInTurn:isMember:)``.
 package struct Agenda: Sendable {
     /// What a snapshot that is taken from now on will include.
     package struct Commit: Equatable, Sendable {
@@ -49,6 +51,7 @@ package struct Agenda: Sendable {
         package var abandoned: [[KeptSend]] = []
         /// Call each receiver with ``Once/forget(_:)``, and report with ``Agenda/noteForgetSent(_:_:at:)``.
         package var ended: [EndedSend] = []
+        package var activities = Activities()
         /// Run an empty turn, so that a snapshot follows, and report with ``Agenda/touched(isRun:at:)``.
         package var touches = false
         /// The stop that ``Agenda/postponesStop(heir:at:)`` has put off is due.
@@ -101,7 +104,7 @@ package struct Agenda: Sendable {
     private var isTouching = false
     var pausedUntil = Instant(nanoseconds: .min)
     /// The process's state has ended, so there is nothing to commit. Only its sends go on.
-    private(set) var isOrphan = false
+    package private(set) var isOrphan = false
 
     var ending = RecordEnding()
     var hasInherited = false
@@ -112,6 +115,7 @@ package struct Agenda: Sendable {
     /// The timers that have a turn, and whether each is still the one that the turn is for.
     var firing: [String: Bool] = [:]
     var courier = Courier()
+    var activities = ActivityBook()
     var receiptsToSweep = 0
 
     /// - Parameter origin: unique to this instance.
@@ -204,6 +208,7 @@ extension Agenda {
         apply(.keysForgotten(state.keys.count))
         apply(.digests([], dropped: state.digests.count, horizon: 0))
         courier.unpark()
+        resumeActivities()
     }
 
     /// Whether an orphan has nothing left to do.
@@ -211,7 +216,7 @@ extension Agenda {
 
     /// Whether something is under way that ends by itself.
     package var isWorking: Bool {
-        isTouching || commitsUnderWay > 0 || !firing.isEmpty || courier.isWorking
+        isTouching || commitsUnderWay > 0 || !firing.isEmpty || courier.isWorking || !activities.claims.isEmpty
     }
 
     /// When the process must be awake again; 0 for at once.
@@ -223,8 +228,8 @@ extension Agenda {
     /// - Parameter isStored: whether a store would wake it.
     package func maySleep(isStored: Bool, at wall: WallTime) -> Bool {
         // Stopping a sleeper would drop its sends unseen.
-        guard !isWorking, !isChanged, state.sends.isEmpty else { return false }
-        guard isStored else { return state.timers.isEmpty }
+        guard !isWorking, !isChanged, state.sendCount == state.activityCount else { return false }
+        guard isStored else { return state.timers.isEmpty && state.sends.isEmpty }
         return due.map { $0 > wall.later(by: Limits.shortestSleep) } ?? true
     }
 }
@@ -258,8 +263,12 @@ extension Agenda {
         if !isRun { pausedUntil = now.advanced(by: Limits.copyRetry) }
     }
 
-    /// - Parameter isInTurn: a turn runs that no other can run beside, so its end comes before any snapshot.
-    package mutating func next(at now: Instant, wall: WallTime, isInTurn: Bool) -> Step {
+    /// - Parameters:
+    ///   - isInTurn: a turn runs that no other can run beside, so its end comes before any snapshot.
+    ///   - isMember: whether this run of a node is in the view.
+    package mutating func next(
+        at now: Instant, wall: WallTime, isInTurn: Bool, isMember: (Incarnation) -> Bool = { _ in true }
+    ) -> Step {
         var step = Step()
         // A few expired keys are no reason for a snapshot.
         if let last = state.keyOrder.last.flatMap({ state.keys[$0]?.expires }) {
@@ -267,6 +276,8 @@ extension Agenda {
         }
         swap(&step.warnings, &warnings)
         nextOfStop(&step, at: now, isInTurn: isInTurn)
+        // This comes first, because it may end an activity with a call-back or leave it to the courier.
+        if !step.stops, !leavesSendsToHeir { nextActivities(&step, at: now, wall: wall, isMember: isMember) }
         if pausedUntil <= now, !state.isStopAsked, !isOrphan { nextTimers(&step, at: wall) }
         if !step.stops, !leavesSendsToHeir { nextSends(&step, at: now, wall: wall) }
         if pausedUntil > now {

@@ -26,6 +26,10 @@ package struct Failures: Hashable, Sendable {
     package var count = 0
     package var last = ""
     package var retryAt: WallTime = 0
+    /// Of an activity: the attempt that is under way. It is counted already, and `retryAt` is its deadline.
+    package var attempt: Stamp?
+    /// Of an activity: its process has given it up, so it makes no dead letter.
+    package var isCancelled = false
 
     package init() {}
 
@@ -170,6 +174,10 @@ package struct KeptSend: Hashable, Sendable {
     package var sender: ChildID?
     /// Only on the way to an heir: no attempt can have run.
     package var isUntried = false
+    /// How long an attempt may take; `nil` for the node's call deadline.
+    package var deadline: Duration?
+    /// If it is the retry of a dead letter: the id that its receiver saw first.
+    package var firstID: SendID?
 
     package init(_ id: SendID, to receiver: Receiver, _ call: KeptCall, start: Child?) {
         self.id = id
@@ -180,7 +188,7 @@ package struct KeptSend: Hashable, Sendable {
 
     var byteCount: Int { call.arguments.count + (start?.arguments.count ?? 0) + (then?.call.arguments.count ?? 0) }
 
-    package var once: Once { .send(id, wantsAnswer: then != nil) }
+    package var once: Once { .send(id, wantsAnswer: then != nil, firstID: firstID) }
 
     /// As a system process gets it.
     package func passedOn(by child: ChildID) -> KeptSend {
@@ -269,6 +277,8 @@ package struct LibraryState: Equatable, Sendable {
     /// For each receiver, in the order in which they were made.
     private(set) var sends: [Receiver: Deque<KeptSend>] = [:]
     package private(set) var sendCount = 0
+    /// How many of them are activities.
+    package private(set) var activityCount = 0
     private(set) var sendBytes = 0
     package private(set) var endedSends: [EndedSend.Key: EndedSend] = [:]
     /// The last send that was executed of each origin.
@@ -313,6 +323,7 @@ package struct LibraryState: Equatable, Sendable {
         case .send(let send):
             sends[send.receiver, default: []].append(send)
             (sendCount, sendBytes) = (sendCount + 1, sendBytes + send.byteCount)
+            if send.isActivity { activityCount += 1 }
         case .digests(let added, let dropped, let horizon): digests.apply(added, dropped: dropped, horizon: horizon)
         case .sendFailed(let receiver, let failures, let abandoned, let count):
             for index in 0..<min(count, sends[receiver]?.count ?? 0) {
@@ -323,6 +334,7 @@ package struct LibraryState: Equatable, Sendable {
             guard let send = sends[receiver]?.popFirst() else { return }
             if sends[receiver]?.isEmpty == true { sends[receiver] = nil }
             (sendCount, sendBytes) = (sendCount - 1, sendBytes - send.byteCount)
+            if send.isActivity { activityCount -= 1 }
         case .sendEnded(let ended): endedSends[ended.key] = ended
         case .receiverForgot(let key): endedSends[key] = nil
         case .received(let id, let time, let answer):

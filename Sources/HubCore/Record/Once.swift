@@ -5,23 +5,27 @@ internal import DequeModule
 /// What makes a call more than an ordinary one. The process's record decides whether it runs.
 package enum Once: Hashable, Sendable {
     case key(String, fingerprint: UInt64, KeyTerms = KeyTerms())
-    /// With `wantsAnswer`, the receipt keeps the result or the registered error.
-    case send(SendID, wantsAnswer: Bool = false)
+    /// With `wantsAnswer`, the receipt keeps the result or the registered error. See ``KeptSend/firstID``.
+    case send(SendID, wantsAnswer: Bool = false, firstID: SendID? = nil)
     /// Runs nothing: the receiver may forget this send and the earlier ones of its origin.
     case forget(SendID)
     /// The result is preceded by the cursor of the events that it includes.
     case cursor
+    /// Runs nothing: its arguments are an ``ActivityReport``, and its result says whether the record has that activity.
+    case activity
 
     /// Whether the reply waits for a commit even if the kind is copied at intervals.
     package var awaitsCommit: Bool {
         switch self {
-        case .send, .forget: true
+        case .send, .forget, .activity: true
         case .key, .cursor: false
         }
     }
 
     /// Whether the caller reads the result.
-    package var wantsAnswer: Bool { if case .send(_, let wants) = self { wants } else { !awaitsCommit } }
+    package var wantsAnswer: Bool {
+        if case .send(_, let wants, _) = self { wants } else { !awaitsCommit || self == .activity }
+    }
 }
 
 /// Whose an idempotency key is, and since when. Each is 0 if the caller or an earlier release did not say.

@@ -80,10 +80,12 @@ package struct EventSlice: Equatable, Sendable {
 
 /// What operators see of a process's record.
 package struct PendingWork: Equatable, Sendable {
-    /// The first timers and sends.
+    /// The first timers, sends and activities.
     package var changes: [RecordChange] = []
     package var timers = 0
+    /// Including the activities, which are sends to an earlier release.
     package var sends = 0
+    package var activities = 0
     package var keys = 0
     /// Sends that have ended, and that their sender or receiver still remembers.
     package var receipts = 0
@@ -97,7 +99,10 @@ package struct PendingWork: Equatable, Sendable {
             timer.call.arguments = []
             changes.append(.timer(timer))
         }
-        for var send in state.allSends.prefix(Limits.shownWork) {
+        activities = state.activityCount
+        let all = state.allSends
+        let oldest = all.filter(\.isActivity).sorted { $0.id < $1.id }.prefix(Limits.shownWork)
+        for var send in all.filter({ !$0.isActivity }).prefix(Limits.shownWork) + oldest {
             (send.call.arguments, send.start, send.then) = ([], nil, nil)
             changes.append(.send(send))
         }

@@ -10,6 +10,9 @@ extension ProcessKind {
     package static let standIn = heir
     package static let deadLetters: ProcessKind = "$hub.DeadLetters"
 
+    /// The receiver of a send that is an activity. No process has this kind.
+    package static let activity: ProcessKind = "$hub.Activity"
+
     package var isSystem: Bool { rawValue.utf8.first == 0x24 && (self == .heir || self == .deadLetters) }
 }
 

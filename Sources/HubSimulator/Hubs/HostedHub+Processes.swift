@@ -71,6 +71,7 @@ extension HostedHub {
             routes.close(child, instance.id.epoch, successor: end.successor)
             routeChanged(of: child)
         case .leave(let remains):
+            giveBackClaims(of: number)
             endFlow(number, remains)
             if world.isMortal(child) { leaveRecord(of: number, remains) }
             guard instance.life.isStopAsked, world.isNew(child) else { break }

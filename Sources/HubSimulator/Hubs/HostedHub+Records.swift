@@ -31,6 +31,8 @@ enum OncePurpose {
     case forget(EndedSend, of: UInt64)
     /// Gives an heir the debts of a stopping instance.
     case parcel(before: [KeptCall], ChildID, of: UInt64, WorkID)
+    /// Reports an attempt of an activity, or only wakes its process.
+    case activity((HostedHub, ActivityReporting.Answer) -> Void)
 
     func once(_ call: Int) -> Once? {
         switch self {
@@ -38,6 +40,7 @@ enum OncePurpose {
         case .send(let send, _): send.once
         case .forget(let ended, _): .forget(ended.id)
         case .parcel: nil
+        case .activity: .activity
         }
     }
 }
@@ -55,6 +58,7 @@ extension HostedHub {
         settings.isHeir = child.kind == .heir
         settings.keys = settings.isHeir ? ofHeir : world.plan.conditions.hubs.keys
         if world.isRecommended { (settings.kind, settings.expiry) = (child.kind, world.expiry(of: child.id)) }
+        if world.plan.conditions.hubs.hasActivities { settings.activities = ActivityLedger.terms }
         var agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
         if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
         let isJournaled = !world.isRecommended || (!child.id.isSystem && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)
@@ -100,6 +104,10 @@ extension HostedHub {
         guard let once = caller.once else {
             noteCall(in: number, runs: true)
             invoke(caller.number, in: number, mayOwe: true)
+            return true
+        }
+        if once == .activity {
+            takeReport(caller.number, in: number)
             return true
         }
         let verdict = change(agendaOf: number) { $0.admit(once, at: wall) }
@@ -152,6 +160,7 @@ extension HostedHub {
             agenda.publish(bytes)
             return log.count == 0 ? 0 : CallBook.state(in: log[log.count - 1].bytes)
         }
+        if mayOwe, world.plan.conditions.hubs.hasActivities, !world.isClosing { mayPerform(in: number) }
         guard mayOwe, !world.isClosing, storeChance.below(2) == 0,
             let receiver = storeChance.below(2) == 0 ? child : world.someChild(of: id, &storeChance)
         else { return }
@@ -206,7 +215,12 @@ extension HostedHub {
         let instance = instances[number].flatMap { $0.life.phase == .serving ? $0 : nil }
         guard let child = instance?.id.child ?? orphans[number]?.child else { return }
         let isInTurn = instance?.gate.runningCount ?? 0 > 0
-        guard let step = change(agendaOf: number, { $0.next(at: now, wall: wall, isInTurn: isInTurn) }) else { return }
+        let isMember = { [view] (run: Incarnation) in view?.members.contains { $0.incarnation == run } ?? true }
+        guard
+            let step = change(
+                agendaOf: number, { $0.next(at: now, wall: wall, isInTurn: isInTurn, isMember: isMember) })
+        else { return }
+        perform(step.activities, of: child, in: number)
         if orphans[number]?.agenda.isDone == true { return orphans[number] = nil }
         if step.stops { askToStop(number) }
         for timer in step.timers { fire(timer, in: number) }
@@ -254,11 +268,15 @@ extension HostedHub {
             world.once.timers.insert(call)
             world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
             execute(call, in: number, mayOwe: false)
+            if timer.call.method == "done", let state = instances[number]?.state {
+                world.activities.answers[state] = Array(timer.call.arguments.dropFirst(8))
+            }
         }
         if !isRun { change(agendaOf: number) { $0.notFired(timer.name, at: now) } }
     }
 
     func ended(_ ongoing: OngoingCall, _ purpose: OncePurpose, _ end: CallBook.End) {
+        if case .activity(let goOn) = purpose { return goOn(self, answer(toReport: ongoing, end)) }
         if world.hasStops, case .send(let send, let number) = purpose { return ended(send, of: number, ongoing, end) }
         if world.hasStops, case .key = purpose, end == .answered { world.calls.end(ongoing.number, end, on: self) }
         if case .key(let attempts, let born) = purpose, end == .failed(.unknown), attempts > 0 {
@@ -271,7 +289,7 @@ extension HostedHub {
 
     func report(_ delivery: Delivery, for purpose: OncePurpose) {
         switch purpose {
-        case .key: break
+        case .key, .activity: break
         case .parcel(let rest, let heir, let number, let work):
             guard delivery == .committed else { return post(.done(work, failure: "missed"), to: number) }
             deliver(rest, to: heir, of: number, as: work)

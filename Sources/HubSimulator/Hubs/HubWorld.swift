@@ -50,6 +50,7 @@ final class HubWorld {
     @exclusivity(unchecked) var calls = CallBook()
     @exclusivity(unchecked) var once = OnceBook()
     @exclusivity(unchecked) var stops = StopBook()
+    @exclusivity(unchecked) var activities = ActivityLedger()
     @exclusivity(unchecked) var lives = LifeBook()
     /// `nil` in a world without time limits.
     @exclusivity(unchecked) var liveness: LivenessBook?

@@ -38,6 +38,9 @@ struct StopBook {
 
     func isSaved(_ increment: CallBook.State) -> Bool { saved.contains(increment) }
 
+    /// The saved increment of a call.
+    func effect(of call: Int) -> CallBook.State? { effects[call] }
+
     /// Whether a stop from outside was under way at that time, or since. Even one that fails can end its process.
     func mayHaveStopped(_ child: ChildID, since time: Time) -> Bool {
         stops.contains { $0.child == child && $0.end >= time }

@@ -41,6 +41,8 @@ package struct HubConditions: Hashable, Sendable {
     package var losesDisks = false
     /// The idle time of all children; `nil` if none sleeps.
     package var idle: Duration?
+    /// Whether some calls perform an activity.
+    package var hasActivities = false
     /// Whether the steady kinds are entities.
     package var hasEntities = false
     /// The expiry of the entities that have one.

@@ -25,8 +25,10 @@ package struct PlanMaker {
 
     /// - Parameter profile: `nil` lets the seed draw its own mixture, and its own limits.
     package static func plan(seed: UInt64, nodes: Int, duration: Time, profile: Profile? = nil) -> Plan {
-        var maker = PlanMaker(seed: seed, nodes: nodes, duration: duration, profile: profile)
+        let base = profile != .activities ? profile : seed.isMultiple(of: 2) ? .stops : .recommended
+        var maker = PlanMaker(seed: seed, nodes: nodes, duration: duration, profile: base)
         maker.draw()
+        maker.plan.conditions.hubs.hasActivities = profile == .activities
         return maker.plan
     }
 
@@ -61,7 +63,7 @@ package struct PlanMaker {
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
-            case .overlaps, .recommended: []
+            case .overlaps, .recommended, .activities: []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]

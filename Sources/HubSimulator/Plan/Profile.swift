@@ -47,6 +47,8 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// The setup of the manual's *Going to production*, with all that entities do. Faults overlap, the database fails
     /// too, and calls, timers, sends and expiries have time limits. In some worlds nodes only join, drain and leave.
     case recommended
+    /// As `recommended` for odd seeds and as `stops` for even ones, with activities that are slow, fail and are cancelled.
+    case activities
 
     /// Whether its children have synchronous copies, and recover between their troubles.
     var keepsState: Bool {

@@ -24,11 +24,14 @@ extension ByteWriter {
             text(key)
             u64(fingerprint)
             if terms != KeyTerms() { self.terms(terms) }
-        case .send(let id, let wantsAnswer):
+        case .send(let id, let wantsAnswer, let firstID):
             sendID(id, tag: 1)
-            if wantsAnswer { u8(1) }
+            if wantsAnswer || firstID != nil { u8((wantsAnswer ? 1 : 0) | (firstID == nil ? 0 : 2)) }
+            if let firstID { sendID(firstID) }
         case .forget(let id): sendID(id, tag: 2)
         case .cursor: u8(3)
+        // A release without activities reads a cursor, and refuses the unknown method.
+        case .activity: raw([3, 1] as [UInt8])
         }
     }
 
@@ -102,7 +105,10 @@ extension ByteWriter {
         case .sendFailed(let receiver, let failures, let abandoned, let count):
             try self.receiver(receiver)
             self.failures(failures, abandoned: abandoned)
-            if count != 1 { varint(UInt64(count)) }
+            guard count != 1 || failures.flags != 0 else { return }
+            varint(UInt64(count))
+            if failures.flags != 0 { u8(failures.flags) }
+            if let attempt = failures.attempt { stamp(attempt) }
         case .sendRemoved(let receiver): try self.receiver(receiver)
         case .sendEnded(let ended):
             sendID(ended.id)
@@ -134,14 +140,25 @@ extension ByteWriter {
         u8(send.start == nil ? 0 : 1)
         if let start = send.start { try specification(start) }
         failures(send.failures, abandoned: send.abandoned)
-        guard send.then != nil || send.sender != nil else { return }
-        u8((send.then == nil ? 0 : 1) | (send.sender == nil ? 0 : 2) | (send.isUntried ? 4 : 0))
+        var flags = send.failures.flags
+        let parts = [send.then != nil, send.sender != nil, send.isUntried, send.deadline != nil, send.firstID != nil]
+        for (bit, isSet) in parts.enumerated() where isSet { flags |= 1 << bit }
+        guard flags != 0 else { return }
+        u8(flags)
         if let then = send.then {
             try call(then.call)
             varint(UInt64(then.offset))
         }
         if let sender = send.sender { try name(sender) }
+        if let deadline = send.deadline { time(deadline.wholeNanoseconds) }
+        if let firstID = send.firstID { sendID(firstID) }
+        if let attempt = send.failures.attempt { stamp(attempt) }
     }
+}
+
+extension Failures {
+    /// Says which of an activity's fields follow.
+    fileprivate var flags: UInt8 { (attempt == nil ? 0 : 32) | (isCancelled ? 64 : 0) }
 }
 
 extension RecordChange {
@@ -182,10 +199,12 @@ extension ByteReader {
 
     mutating func once() throws(WireFault) -> Once {
         switch try u8() {
-        case 0: .key(try text(limit: Limits.nameBytes), fingerprint: try u64(), try terms())
-        case 1: .send(try sendID(), wantsAnswer: try lastByte() & 1 != 0)
-        case 2: .forget(try sendID())
-        case 3: .cursor
+        case 0: return .key(try text(limit: Limits.nameBytes), fingerprint: try u64(), try terms())
+        case 1:
+            let (id, flags) = (try sendID(), try lastByte())
+            return .send(id, wantsAnswer: flags & 1 != 0, firstID: flags & 2 == 0 ? nil : try sendID())
+        case 2: return .forget(try sendID())
+        case 3: return try lastByte() == 1 ? .activity : .cursor
         default: throw fault(.laterVersion)
         }
     }
@@ -228,6 +247,11 @@ extension ByteReader {
         return (failures, Outcome(rawValue: try u8() &- 1))
     }
 
+    private mutating func complete(_ failures: inout Failures, by flags: UInt8) throws(WireFault) {
+        if flags & 32 != 0 { failures.attempt = try stamp() }
+        failures.isCancelled = flags & 64 != 0
+    }
+
     /// - Throws: also for a change that only a later release knows, because going on without it would lose it.
     package mutating func change() throws(WireFault) -> RecordChange {
         let tag = try u8()
@@ -259,10 +283,16 @@ extension ByteReader {
             send.isUntried = flags & 4 != 0
             if flags & 1 != 0 { send.then = CallBack(try call(), answerAt: try number()) }
             if flags & 2 != 0 { send.sender = try name() as ChildID }
+            if flags & 8 != 0 { send.deadline = try duration() }
+            if flags & 16 != 0 { send.firstID = try sendID() }
+            try complete(&send.failures, by: flags)
             return .send(send)
         case 7:
-            let (receiver, (failures, abandoned)) = (try receiver(), try failures())
-            return .sendFailed(receiver, failures, abandoned: abandoned, count: isAtEnd ? 1 : try number())
+            let receiver = try receiver()
+            var (failures, abandoned) = try failures()
+            let count = isAtEnd ? 1 : try number()
+            try complete(&failures, by: try lastByte())
+            return .sendFailed(receiver, failures, abandoned: abandoned, count: count)
         case 8: return .sendRemoved(try receiver())
         case 9:
             var ended = EndedSend(try sendID(), to: try receiver(), method: try name(), due: try time())

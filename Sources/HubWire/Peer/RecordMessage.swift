@@ -28,6 +28,7 @@ extension RecordMessage {
                 for count in [work.timers, work.sends, work.keys, work.receipts] { writer.varint(UInt64(count)) }
                 try writer.rowCount(work.changes.count)
                 for change in work.changes { try writer.change(change) }
+                if work.activities > 0 { try writer.extensionField(1) { $0.varint(UInt64(work.activities)) } }
             case .stopComing(let children, let request, let stop, let time):
                 try writer.head(13, request)
                 try writer.list(children)
@@ -97,6 +98,7 @@ extension RecordMessage {
             (work.timers, work.sends) = (try fields.number(), try fields.number())
             (work.keys, work.receipts) = (try fields.number(), try fields.number())
             for _ in 0..<(try fields.rowCount()) { work.changes.append(try fields.change()) }
+            if var field = try fields.extensionField(1) { work.activities = try field.number() }
             self = .pending(request: number, work)
         }
         try fields.skipExtensionFields()

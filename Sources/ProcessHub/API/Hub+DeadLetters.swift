@@ -53,7 +53,8 @@ extension Hub {
         return all
     }
 
-    /// Replaces a dead letter by a new send. If that is given up too, it is a dead letter again, with a new id.
+    /// Replaces a dead letter by a new send. If that is given up too, it is a dead letter again, with a new id. The
+    /// receiver sees the same ``ProcessContext/callID`` as before, and an activity has the same key.
     ///
     /// - Parameters:
     ///   - id: the ``DeadLetter/id``.
@@ -137,7 +138,7 @@ extension Hub {
     /// ends like any send that is given up: in its call-back, or as a dead letter.
     ///
     /// - Parameters:
-    ///   - send: its ``PendingSend/id``.
+    ///   - send: its ``PendingSend/id``, or the key of an activity.
     ///   - sender: the process whose outbox has it.
     ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if the process has no such send at the head of a lane,

@@ -13,23 +13,35 @@ public struct PendingActions: Hashable, Sendable {
     public let sends: [PendingSend]
     /// The number of all such sends.
     public let sendCount: Int
+    /// The oldest 100 activities that have not ended.
+    public let activities: [PendingActivity]
+    /// The number of all such activities.
+    public let activityCount: Int
     /// The idempotency keys that it remembers.
     public let keyCount: Int
     /// The senders and receivers that it remembers because of recent sends.
     public let receiptCount: Int
 
     /// Whether the process has none of these.
-    public var isEmpty: Bool { timerCount + sendCount + keyCount + receiptCount == 0 }
+    public var isEmpty: Bool { timerCount + sendCount + activityCount + keyCount + receiptCount == 0 }
 
     fileprivate init(_ work: PendingWork) {
         timers = work.changes.compactMap { if case .timer(let timer) = $0 { ScheduledTimer(timer) } else { nil } }
-        sends = work.changes.compactMap { if case .send(let send) = $0 { PendingSend(send) } else { nil } }
-        (timerCount, sendCount, keyCount, receiptCount) = (work.timers, work.sends, work.keys, work.receipts)
+        let owed = work.changes.compactMap { if case .send(let send) = $0 { send } else { nil } }
+        sends = owed.filter { !$0.isActivity }.map(PendingSend.init)
+        activities = owed.filter(\.isActivity).map(PendingActivity.init)
+        activityCount = max(work.activities, activities.count)
+        (timerCount, sendCount, keyCount, receiptCount) = (
+            work.timers, work.sends - activityCount, work.keys, work.receipts
+        )
     }
 }
 
 extension Hub {
-    /// The timers and sends of a process, wherever it runs. A sleeping process is not woken, and a busy one not waited
+    /// How each type of activity fares on this node.
+    package var activityLoads: [ActivityLoad] { runtime.handler.records.activities.loads }
+
+    /// The timers, sends and activities of a process, wherever it runs. A sleeping process is not woken, and a busy one not waited
     /// for.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess``, or ``HubError/Code/deadlineExceeded`` if it has no

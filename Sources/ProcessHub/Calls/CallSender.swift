@@ -391,7 +391,7 @@ extension CallSender {
         case .failure(.thrown(let type), let payload):
             let action = call.tell { $0.replied(epoch, sending: number, at: now) }
             let error = EncodedError(kind: call.method.kind.rawValue, type: type, bytes: payload)
-            if case .send(_, wantsAnswer: true) = call.once {
+            if case .send(_, wantsAnswer: true, _) = call.once {
                 conclude(call, action, .failure(error))
             } else {
                 conclude(call, action, .failure(decoded(error)))
@@ -423,7 +423,7 @@ extension CallSender {
     }
 
     func decoded(_ error: EncodedError) -> any Error {
-        kinds.plan(of: ProcessKind(error.kind))?.errors.decoded(error.type, error.bytes, with: codec)
+        kinds.errors(of: error.kind)?.decoded(error.type, error.bytes, with: codec)
             ?? RemoteError(typeName: error.type, message: "an error that is not registered here, or does not decode")
     }
 

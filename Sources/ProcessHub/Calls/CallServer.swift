@@ -86,7 +86,7 @@ final class CallServer: NodePart, Sendable {
         guard instance.admits(named.name) else {
             return .failure(Missing(answer: .error(HubError(passive: id, named.name))))
         }
-        guard let method = named.plan ?? instance.kind.methods[named.name] else {
+        guard let method = named.plan ?? instance.kind.method(named.name) else {
             let error = HubError(
                 .unknownMethod, "\(named.kind) has no method \(named.name) on \(name)", outcome: .notExecuted)
             return .failure(Missing(answer: .error(error)))

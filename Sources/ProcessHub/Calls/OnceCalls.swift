@@ -139,7 +139,7 @@ extension CallSender {
 
     /// A method that a record names. One that this node lacks can still be called on another.
     func method(_ name: MethodName, of kind: ProcessKind) -> MethodPlan {
-        kinds.plan(of: kind)?.methods[name]
+        kinds.plan(of: kind)?.method(name)
             ?? MethodPlan(kind: kind, name: name, identifier: "", isIdempotent: false) {
                 [node = self.name] _, _, _, _ in
                 let why = "\(kind) has no method \(name) on \(node)"
@@ -157,9 +157,11 @@ extension CallServer {
         let id: String
         switch once {
         case .cursor: return try await resultWithCursor(of: call, record)
+        case .activity: return try take(reportOf: call, record)
         case .key(let key, _, let terms):
             id = terms.owner == 0 ? key : "\(key)@\(String(terms.owner, radix: 36))"
-        case .send(let send, _), .forget(let send): id = send.text
+        case .send(let send, _, let firstID): id = (firstID ?? send).text
+        case .forget(let send): id = send.text
         }
         let (mayInherit, needsHeir) = record.state.withLock { [wall] in
             ($0.agenda.mayInherit, $0.agenda.needsHeir(toJudge: once, at: wall))
@@ -218,6 +220,13 @@ extension CallServer {
         record.state.withLock { $0.agenda.finish(once, keeping: reply, at: end) }
         record.release(blocks)
         return answer
+    }
+
+    private func take(reportOf call: WireCall, _ record: ProcessRecord) throws -> Answer {
+        if call.arguments.isEmpty { return .result([]) }
+        let (report, wall) = (try codec.decode(ActivityReport.self, from: call.arguments), wall)
+        let hub = call.instance.owner.shownHub
+        return .result([record.change { $0.agenda.heard(report, in: hub, at: wall) } ? 1 : 0])
     }
 
     /// The result, after the cursor of the events that it includes.

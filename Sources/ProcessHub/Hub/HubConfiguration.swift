@@ -6,6 +6,8 @@ public import HubCore
 public struct HubConfiguration: Sendable {
     /// The kinds that the hub may run on this node. Nothing else is ever decoded.
     public var processes: [any HubProcess.Type] = []
+    /// The activities that the hub's processes may perform. A node that runs processes needs them all.
+    public var activities: [any Activity.Type] = []
     /// The kinds in the store that this program does not run on purpose: they are retired, or another program runs
     /// them. The hub does not warn of their entities, and the check of a release passes over them.
     public var ignoredKinds: Set<ProcessKind> = []
@@ -90,6 +92,7 @@ public struct HubConfiguration: Sendable {
     func validate() throws(HubError) {
         try dependencies.check(for: processes)
         try validateEntities()
+        _ = try ActivityPlan.all(activities)
         for type in processes where type.startDeadline <= .zero {
             throw HubError(.invalidConfiguration, "\(type).startDeadline must be positive", outcome: .notExecuted)
         }
@@ -130,6 +133,11 @@ public struct HubConfiguration: Sendable {
                 .invalidConfiguration, "synchronization.interval must be positive, not \(synchronization.interval)",
                 outcome: .notExecuted)
         }
+        try validateRedundancy()
+        try validateChildren()
+    }
+
+    private func validateRedundancy() throws(HubError) {
         let hasSeveralActive = redundancy.active(of: "x", among: ["a", "b"]).count > 1
         if hasSeveralActive, let kind = processes.first(where: { $0 is any Replicated.Type }) {
             throw HubError(
@@ -139,6 +147,11 @@ public struct HubConfiguration: Sendable {
         if hasSeveralActive, store != nil, let kind = processes.first(where: { $0 is any Handover.Type }) {
             throw HubError(
                 .invalidConfiguration, "\(kind) has one stored state, so it cannot have several active instances",
+                outcome: .notExecuted)
+        }
+        if hasSeveralActive, !activities.isEmpty {
+            throw HubError(
+                .invalidConfiguration, "activities need one active instance, but the redundancy has several",
                 outcome: .notExecuted)
         }
         if hasSeveralActive, authority != nil {
@@ -152,6 +165,9 @@ public struct HubConfiguration: Sendable {
                 .invalidConfiguration, "redundancy needs at least 1 copy, not \(redundancy.copies)",
                 outcome: .notExecuted)
         }
+    }
+
+    private func validateChildren() throws(HubError) {
         var ids: Set<ChildID> = []
         for child in children {
             try ChildRules.check(child)

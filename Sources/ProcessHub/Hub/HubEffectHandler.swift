@@ -48,7 +48,7 @@ final class HubEffectHandler: Sendable {
 
     init(
         _ hub: HubID, kinds: Set<ProcessKind>, _ configuration: HubConfiguration, _ settings: DurabilitySettings,
-        instances: Instances, hooks dispatcher: HookDispatcher, logger: Logger
+        instances: Instances, hooks dispatcher: HookDispatcher, logger: Logger, environment: HubEnvironment
     ) {
         let state = Outbox()
         let hooks = HubHooks(dispatcher, on: instances.calls.name)
@@ -67,7 +67,10 @@ final class HubEffectHandler: Sendable {
                 if case .storeDoubted = note { state.post(.saving(.doubted)) }
                 if case .storeWentBack = note { state.post(.fitness(.storeWentBack)) }
             })
-        let records = Records(hub, instances, dispatcher, logger, overdueTimers: configuration.overdueTimers)
+        // The configuration is valid.
+        let activities = ActivityBoard((try? ActivityPlan.all(configuration.activities)) ?? [:], environment)
+        let records = Records(
+            hub, instances, dispatcher, logger, overdueTimers: configuration.overdueTimers, activities: activities)
         self.records = records
         let durability = Durability(hub, settings, storage, instances, records, logger, callbacks)
         let claimant = configuration.authority.map { authority in

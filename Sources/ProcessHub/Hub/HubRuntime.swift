@@ -90,7 +90,8 @@ final class HubRuntime: NodeComponent {
             environment: environment,
             check: { child throws(HubError) in try ChildRules.check(child) })
         let handler = HubEffectHandler(
-            id, kinds: kinds, configuration, copying, instances: instances, hooks: hooks, logger: logger)
+            id, kinds: kinds, configuration, copying, instances: instances, hooks: hooks, logger: logger,
+            environment: environment)
         handler.hasUnlisted.store(!settings.unlisted.isEmpty, ordering: .relaxed)
         let distribution = HubDistribution(configuration.distribution, handler, calls)
         self.id = id
@@ -145,6 +146,7 @@ final class HubRuntime: NodeComponent {
                 replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },
                 handsOver: { [driver] child, target in driver.look { $0.handsOver(child, to: target) } },
                 members: { [weak self] in self?.members.map(\.name) ?? [] },
+                isMember: { [weak self] run in self?.members.contains { $0.incarnation == run } ?? true },
                 takesChildren: { [weak self] in
                     self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
                 }, durability: handler.durability,
@@ -393,7 +395,8 @@ extension HubRuntime {
     func drain(within time: Duration) async {
         let end = Clock.elapsed().advanced(by: time + Limits.childShutdown)
         let endOfMoves = Clock.elapsed().advanced(by: time)
-        await moveOff(within: time)
+        await awaitActivities(by: endOfMoves)
+        await moveOff(within: max(.zero, Clock.elapsed().duration(to: endOfMoves)))
         do throws(Unfinished) {
             if hasBegun { try await durability.request { .evacuationAsked($0, by: endOfMoves, needsPeers: false) } }
         } catch {
@@ -404,6 +407,14 @@ extension HubRuntime {
             logger.warning(text, metadata: ["why": "\(error.why)"])
         }
         await hooks.settled(atMost: min(Limits.hookTime, Clock.elapsed().duration(to: end)))
+    }
+
+    /// Waits for the running attempts while their processes can still take the answers, because other nodes may be leaving
+    /// too. If one stays, the processes move after half of the time, and the attempts go on.
+    private func awaitActivities(by end: Instant) async {
+        let activities = handler.records.activities
+        await activities.close(waitingUntil: Clock.elapsed().advanced(by: Clock.elapsed().duration(to: end) / 2))
+        if isLast { await activities.finish(by: end) }
     }
 
     private func moveOff(within time: Duration) async {
@@ -438,6 +449,7 @@ extension HubRuntime {
 
     func keep(by end: Instant) async {
         deliveries.dropLeases()
+        if !isLast { await handler.records.activities.finish(by: end.advanced(by: .zero - Limits.pauseLimit)) }
         await handler.records.untilSent(by: end)
         await handler.traps.untilWritten()
         await untilReleaseIsRecorded()

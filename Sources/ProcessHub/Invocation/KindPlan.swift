@@ -12,6 +12,8 @@ final class KindPlan: Sendable {
     /// Whether turns run side by side instead of one after another.
     let isConcurrent: Bool
     let methods: [MethodName: MethodPlan]
+    /// See ``ActivityReport/method``. The process's record answers it.
+    private let reportMethod: MethodPlan
     let errors: ErrorForms
     let meter = CallMeter()
     /// How state is handed over between instances; `nil` if the kind has no handover.
@@ -84,7 +86,14 @@ final class KindPlan: Sendable {
             checksReads = false
         #endif
         methods = Dictionary(uniqueKeysWithValues: plans.map { ($0.name, $0) })
+        reportMethod = MethodPlan(kind: kind, name: ActivityReport.method, identifier: "", isIdempotent: true) {
+            _, _, _, _ in
+            throw CallRefused(error: HubError(.unknownMethod, "\(kind) has no such method", outcome: .notExecuted))
+        }
     }
+
+    /// One of the kind's own methods, or the library's.
+    func method(_ name: MethodName) -> MethodPlan? { methods[name] ?? (name == reportMethod.name ? reportMethod : nil) }
 
     /// Logs a likely mistake, once.
     func warn(_ warning: KindWarning, _ logger: Logger, _ text: @autoclosure () -> String, mend: String) {

@@ -9,6 +9,7 @@ final class Kinds: Sendable {
     private struct State {
         var byName: [ProcessKind: KindPlan] = [:]
         var byType: [ObjectIdentifier: KindPlan] = [:]
+        var activityErrors: [String: ErrorForms] = [:]
         var byTarget: [String: MethodPlan] = [:]
         /// Keyed by the name's address. The name is retained, so the address cannot be reused for another name.
         var byAddress: [UInt: (name: String, plan: MethodPlan)] = [:]
@@ -30,6 +31,13 @@ final class Kinds: Sendable {
     /// - Throws: ``HubError`` that says why the type cannot be a kind.
     func learn(_ type: any DistributedActor.Type) throws(HubError) {
         try onDemand(self, type)
+    }
+
+    func register(_ errors: ErrorForms, as activity: String) { state.withLock { $0.activityErrors[activity] = errors } }
+
+    /// The registered errors of a kind or an activity.
+    func errors(of name: String) -> ErrorForms? {
+        plan(of: ProcessKind(name))?.errors ?? state.withLock { $0.activityErrors[name] }
     }
 
     /// Adds a kind; adding the same type again changes nothing.

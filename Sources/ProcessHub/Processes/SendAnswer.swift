@@ -3,7 +3,7 @@
 internal import Distributed
 public import HubCore
 
-/// How a send has ended, for its call-back. `Value` is the result of the receiver's method, or `Void`.
+/// How a send or an activity has ended, for its call-back. `Value` is the result of the method, or `Void`.
 public enum SendAnswer<Value: Sendable>: Sendable {
     /// The method has returned this, and its state is saved.
     case value(Value)
@@ -77,9 +77,30 @@ extension HubProcess {
         to receiver: Other, _ call: @Sendable (Other) async throws -> T,
         then: @Sendable (Self, SendAnswer<T>) async throws -> U
     ) async throws {
-        let (placeholder, record) = (Placeholder(), ownRecord)
+        try await send(call, to: receiver, then: then, deadline: nil)
+    }
+
+    /// Sends a call like ``send(to:_:then:)``, with the deadline of ``send(to:deadline:_:)``.
+    public func send<Other: HubProcess, T: Sendable, U>(
+        to receiver: Other, deadline: Duration, _ call: @Sendable (Other) async throws -> T,
+        then: @Sendable (Self, SendAnswer<T>) async throws -> U
+    ) async throws {
+        try await send(call, to: receiver, then: then, deadline: deadline)
+    }
+
+    private func send<Other: HubProcess, T: Sendable, U>(
+        _ call: @Sendable (Other) async throws -> T, to receiver: Other,
+        then: @Sendable (Self, SendAnswer<T>) async throws -> U, deadline: Duration?
+    ) async throws {
+        let record = ownRecord
         record.block()
         defer { record.release(1) }
+        try await send(call, to: receiver, try await callBack(then), deadline: deadline)
+    }
+
+    /// The call that a closure would make with an answer.
+    func callBack<T: Sendable, U>(_ then: @Sendable (Self, SendAnswer<T>) async throws -> U) async throws -> CallBack {
+        let placeholder = Placeholder()
         var kept = try await capture({ try await then($0, .thrown(placeholder)) }, to: self).call
         let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(placeholder.mark))
         guard places.count == 1 else {
@@ -87,6 +108,6 @@ extension HubProcess {
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         kept.arguments.removeSubrange(places[0])
-        try await send(call, to: receiver, CallBack(kept, answerAt: places[0].lowerBound))
+        return CallBack(kept, answerAt: places[0].lowerBound)
     }
 }

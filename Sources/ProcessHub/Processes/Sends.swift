@@ -27,32 +27,63 @@ extension HubProcess {
         try await send(call, to: receiver, nil)
     }
 
-    func send<Other: HubProcess, T>(_ call: @Sendable (Other) async throws -> T, to receiver: Other, _ then: CallBack?)
+    /// Sends a call like ``send(to:_:)``, whose method may take longer than the node's call deadline.
+    ///
+    /// The receiver answers no other call meanwhile. For a call to an outside service, prefer an ``Activity``.
+    ///
+    /// - Parameters:
+    ///   - receiver: the process to call.
+    ///   - deadline: how long one attempt may take before it is cancelled and repeated; at most an hour.
+    ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
+    /// - Throws: ``HubError`` as ``send(to:_:)`` does, or if the deadline is out of range.
+    public func send<Other: HubProcess, T>(
+        to receiver: Other, deadline: Duration, _ call: @Sendable (Other) async throws -> T
+    ) async throws {
+        try await send(call, to: receiver, nil, deadline: deadline)
+    }
+
+    func send<Other: HubProcess, T>(
+        _ call: @Sendable (Other) async throws -> T, to receiver: Other, _ then: CallBack?, deadline: Duration? = nil
+    )
         async throws
     {
+        guard deadline.map({ $0 > .zero && $0 <= Limits.sendDeadline }) ?? true else {
+            let why = "a send's deadline must be positive, and at most an hour"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        // `withCallDeadline` around a send asks for the same, if it allows more time.
+        let asked = CallFrame.current.explicitLimit.map { min(Clock.elapsed().duration(to: $0), Limits.sendDeadline) }
+        let deadline = deadline ?? asked.flatMap { $0 > actorSystem.calls.callDeadline ? $0 : nil }
         let id = receiver.id
         try id.hub.validate()
         try id.child.validate()
-        if let info = self.id.info, info.entity != nil, info.inOpenCall({ _ in true }) == nil,
-            ProcessCode.current?.site == .body
-        {
-            let why = "\(self.id): the run() of an entity cannot send, because it cannot change the state: use a timer"
-            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
-        }
+        try checkMaySend("send")
         let start = actorSystem.calls.kinds.origin(of: id, try actorSystem.calls.kinds.register(Other.self).kind)
         try await keep(call, to: receiver) { kept, kind, agenda throws(HubError) in
-            if agenda.settings.hasCopies, self.id.info?.isStopAsked == true {
-                let why = "\(self.id) has stopped, so a crash would lose the send: send before context.stop()"
-                throw HubError(.processStopped, why, outcome: .notExecuted)
-            }
-            try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: start, then: then)
+            try Self.checkNotStopped(self.id, agenda)
+            try agenda.send(
+                kept, to: Receiver(id.child, of: id.hub, kind: kind), start: start, then: then, deadline: deadline)
         }
+    }
+
+    func checkMaySend(_ act: String) throws(HubError) {
+        guard let info = id.info, info.entity != nil, info.inOpenCall({ _ in true }) == nil,
+            ProcessCode.current?.site == .body
+        else { return }
+        let why = "\(id): the run() of an entity cannot \(act), because it cannot change the state: use a timer"
+        throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+    }
+
+    static func checkNotStopped(_ id: ProcessID, _ agenda: Agenda) throws(HubError) {
+        guard agenda.settings.hasCopies, id.info?.isStopAsked == true else { return }
+        let why = "\(id) has stopped, so a crash would lose the send: send before context.stop()"
+        throw HubError(.processStopped, why, outcome: .notExecuted)
     }
 }
 
 /// A send that its receiver has yet to confirm.
 public struct PendingSend: Hashable, Sendable {
-    /// The receiver sees it as ``ProcessContext/callID``.
+    /// The receiver sees it as ``ProcessContext/callID``, unless this is the retry of a dead letter.
     public let id: String
     /// The process that it is for.
     public let receiver: ProcessID
@@ -73,7 +104,7 @@ public struct PendingSend: Hashable, Sendable {
 extension ProcessContext {
     /// The process's sends that are not confirmed yet, in their order for each receiver.
     public var pendingSends: [PendingSend] {
-        id.info?.readRecord(\.allSends)?.map(PendingSend.init) ?? []
+        id.info?.readRecord(\.allSends)?.filter { !$0.isActivity }.map(PendingSend.init) ?? []
     }
 }
 
@@ -90,11 +121,14 @@ public struct FailedSend: Sendable {
     public let send: PendingSend
     /// ``Outcome/unknown`` if an attempt may have succeeded without the sender learning of it.
     public let outcome: Outcome
+    /// If it is an ``Activity``: its key. The send's method is then the activity's name, and its one argument the activity.
+    public let activityKey: String?
     private let arguments: [UInt8]
     private let codec: Codec
 
     init(_ kept: KeptSend, from sender: ProcessID, _ codec: Codec) {
         (self.sender, send, outcome) = (sender, PendingSend(kept), kept.abandoned ?? .unknown)
+        activityKey = kept.isActivity ? kept.receiver.child.rawValue : nil
         (arguments, self.codec) = (kept.call.arguments, codec)
     }
 

@@ -42,9 +42,7 @@ distributed actor DeadLetterBox: Replicated, Journaled {
         guard !send.isErased else { return .erased }
         guard force || !letter.needsForce(send.abandoned) else { return .needsForce }
         do {
-            try changeAgenda { agenda throws(HubError) in
-                try agenda.send(send.call, to: send.receiver, start: send.start, for: send.sender)
-            }
+            try changeAgenda { agenda throws(HubError) in try agenda.retry(send) }
         } catch {
             return .full
         }

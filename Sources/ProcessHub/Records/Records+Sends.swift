@@ -9,11 +9,14 @@ internal import Synchronization
 extension Records {
     func deliver(_ send: KeptSend, of child: ChildID, by end: Instant, for record: ProcessRecord) async {
         let receiver = ProcessID(hub: send.receiver.hub, child: send.receiver.child)
-        let ended = calls.rig?.keptCalls.begin(send.call.method, of: receiver, deadline: nil)
+        let ended = calls.rig?.keptCalls.begin(send.call.method, of: receiver, deadline: send.deadline)
         defer { ended?() }
         let delivery = await deliveries.attempt(from: child, toHeir: send.receiver.kind == .heir) {
-            await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
+            // The agenda leaves an activity to this path only if the node cannot run it.
+            if send.isActivity { return .missed("\(calls.name) has no activity \(send.call.method)", .notExecuted) }
+            return await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
         }
+        if case .missed(_, .unknown) = delivery, Clock.elapsed() >= end { log(cutOff: send, of: child) }
         let (wall, key) = (wall, ObjectIdentifier(record))
         record.change { $0.agenda.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
         let isClosed = record.state.withLock { $0.isClosed }
@@ -45,12 +48,25 @@ extension Records {
         record.change { $0.agenda.reported(sends, toHook: isHeard, keptBy: box, at: wall) }
     }
 
+    private func log(cutOff send: KeptSend, of child: ChildID) {
+        guard !send.receiver.kind.isSystem, cutSends.admits(at: Clock.elapsed()) else { return }
+        let facts = [
+            "child": (send.sender ?? child).rawValue, "receiver": send.receiver.child.rawValue,
+            "method": send.call.method.rawValue, "deadline": "\(send.deadline ?? calls.callDeadline)",
+            "mend": "if the method is slow, give send a longer deadline:, or move outside work into an Activity",
+        ]
+        logger.warning(
+            "a send had no answer by its deadline, and is repeated", metadata: facts.mapValues { "\(Escaped($0))" })
+    }
+
     func log(givenUp send: KeptSend, of child: ChildID, isRateLimited: Bool) {
         let facts = [
             "send": send.id.text, "receiver": send.receiver.child.rawValue, "method": send.call.method.rawValue,
             "why": send.failures.last,
         ]
-        log("a send was given up", send.sender ?? child, facts, isRateLimited: isRateLimited)
+        log(
+            send.isActivity ? "an activity was given up" : "a send was given up", send.sender ?? child, facts,
+            isRateLimited: isRateLimited)
     }
 
     func stuckSends(atLeast time: Duration, _ request: UInt64) -> RecordMessage {

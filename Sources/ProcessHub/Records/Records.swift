@@ -19,6 +19,7 @@ final class Records: Sendable {
         let replica: @Sendable (ChildID) -> HandedState?
         let handsOver: @Sendable (ChildID, NodeName) -> Bool
         let members: @Sendable () -> [NodeName]
+        let isMember: @Sendable (Incarnation) -> Bool
         /// Whether any member does.
         let takesChildren: @Sendable () -> Bool
         let durability: Durability
@@ -49,20 +50,28 @@ final class Records: Sendable {
     let instances: Instances
     let alarms: Alarms
     let overdue: OverdueTimers
+    let activities: ActivityBoard
     let deliveries = DeliveryPause()
     let state = Mutex(State())
     let questions = Questions<RecordMessage>()
     let hooks: HookDispatcher
     let logger: Logger
     private let faults = LogRate()
+    let failedAttempts = LogRate()
+    let cutSends = LogRate()
     private let forgottenKeys = LogRate()
     private let unchangedTimers = LogRate()
 
     var calls: CallDriver { instances.calls }
     var callbacks: HubCallbacks? { state.withLock { $0.callbacks } }
 
-    init(_ hub: HubID, _ instances: Instances, _ hooks: HookDispatcher, _ logger: Logger, overdueTimers: Int) {
+    init(
+        _ hub: HubID, _ instances: Instances, _ hooks: HookDispatcher, _ logger: Logger, overdueTimers: Int,
+        activities: ActivityBoard
+    ) {
         self.hub = hub
+        self.activities = activities
+        for plan in activities.plans.values { instances.calls.kinds.register(plan.errors, as: plan.errorKind(in: hub)) }
         self.instances = instances
         self.hooks = hooks
         self.logger = logger
@@ -99,6 +108,7 @@ final class Records: Sendable {
     /// Whether a timer, a send or a commit is under way that began less than `time` ago.
     func isWorking(atMost time: Duration) -> Bool {
         if deliveries.isOn { return false }
+        if activities.isWorking(atMost: time) { return true }
         let running = calls.table.instances().compactMap { $0.owner.shownHub == hub ? $0.info.record : nil }
         return (running + state.withLock { $0.orphans.values }).contains { $0.isWorking(atMost: time) }
     }
@@ -107,6 +117,7 @@ final class Records: Sendable {
     func end() {
         alarms.end()
         overdue.end()
+        activities.interruptAll()
         deliveries.end()
         let last = state.withLock { state in
             defer { state = State(isOver: true) }
@@ -151,6 +162,7 @@ extension Records: RecordKeeper {
         let step = work.step
         if work.instance == nil { state.withLock { $0.progress.take() }?.open() }
         if !work.slices.isEmpty { send(work.slices, of: work.id.child, for: record) }
+        if !calls.hasCrashed { perform(activitiesOf: work, for: record) }
         if work.isDone {
             alarms.remove(record)
             return state.withLock { $0.orphans[ObjectIdentifier(record)] = nil }
@@ -163,8 +175,10 @@ extension Records: RecordKeeper {
         }
         // The agenda counts these tasks until they report back, and allows `Limits.sendsUnderWay`. They end by the deadlines
         // of their calls and hooks, and `end()` frees those that a backup holds.
-        let end = work.now.advanced(by: calls.callDeadline)
-        for send in step.sends { Task.detached { await self.deliver(send, of: work.id.child, by: end, for: record) } }
+        for send in step.sends {
+            let end = work.now.advanced(by: send.deadline ?? calls.callDeadline)
+            Task.detached { await self.deliver(send, of: work.id.child, by: end, for: record) }
+        }
         for sends in step.abandoned { Task.detached { await self.report(sends, of: work.id.child, for: record) } }
         for send in step.ended { Task.detached { await self.tellToForget(send, for: record) } }
         guard let instance = work.instance else { return }

@@ -141,6 +141,10 @@ extension ReleaseReader {
     private mutating func check(_ send: KeptSend, of holder: ChildID) {
         let kind = send.receiver.kind
         if kind.isSystem { return }
+        if send.isActivity {
+            let name = ProcessKind(send.call.method.rawValue)
+            return report.add(.send, of: name, in: send.sender ?? holder, refused: refusal(ofActivity: send.call))
+        }
         let isKnown = hub.kinds.contains(kind)
         guard !hub.ignoredKinds.contains(kind), isKnown || send.receiver.hub == hub.id else {
             return report.skipped += 1
@@ -150,6 +154,18 @@ extension ReleaseReader {
             why = refusal(of: send.call, plan) ?? send.start.flatMap { refusal(ofArguments: $0, plan) }
         }
         report.add(.send, of: kind, in: send.sender ?? holder, refused: why)
+    }
+
+    private func refusal(ofActivity call: KeptCall) -> String? {
+        guard let plan = hub.handler.records.activities.plans[call.method] else {
+            return "the hub has no such activity"
+        }
+        do {
+            _ = try plan.decode(call, calls.codec)
+            return nil
+        } catch {
+            return "the activity: \(Self.text(of: error))"
+        }
     }
 
     private func refusal(of call: KeptCall, _ plan: KindPlan) -> String? {

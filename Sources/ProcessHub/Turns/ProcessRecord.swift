@@ -8,6 +8,10 @@ internal import Synchronization
 protocol RecordKeeper: AnyObject, Sendable {
     /// The time on the clock that processes read.
     var wall: WallTime { get }
+    var activityTerms: [MethodName: ActivityTerms] { get }
+    func isMember(_ incarnation: Incarnation) -> Bool
+    /// - Throws: ``HubError`` unless the hub can run an activity of this type.
+    func checkRuns(_ type: any Any.Type, named name: MethodName) throws(HubError)
     func opened(_ record: ProcessRecord, of instance: Instance)
     func perform(_ work: ProcessRecord.Work, for record: ProcessRecord)
     func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool)
@@ -149,6 +153,7 @@ extension ProcessRecord {
             guard case .made = state.phase, let keeper = instance.owner.records else { return }
             state.agenda.settings.hasCopies = instance.copies?.hasState == true
             state.agenda.settings.isSynchronous = instance.copies?.isSynchronous == true
+            state.agenda.settings.activities = keeper.activityTerms
             (state.home, state.instance) = (
                 (ProcessID(hub: instance.owner.shownHub, child: instance.child), keeper), instance
             )
@@ -239,7 +244,7 @@ extension ProcessRecord {
         while let (keeper, instance) = next {
             let isInTurn = instance.map { !$0.kind.isConcurrent && $0.isBusy } ?? false
             let wall = keeper.wall
-            if let work = state.withLock({ Self.work(&$0, wall: wall, isInTurn: isInTurn) }) {
+            if let work = state.withLock({ Self.work(&$0, keeper, wall: wall, isInTurn: isInTurn) }) {
                 keeper.perform(work, for: self)
             }
             next = state.withLock { state in
@@ -249,7 +254,8 @@ extension ProcessRecord {
         }
     }
 
-    private static func work(_ state: inout State, wall: WallTime, isInTurn: Bool) -> Work? {
+    private static func work(_ state: inout State, _ keeper: any RecordKeeper, wall: WallTime, isInTurn: Bool) -> Work?
+    {
         guard let id = state.home?.id else { return nil }
         var work = Work(id: id, instance: state.instance, now: Clock.elapsed())
         var (acts, isStopped) = (false, false)
@@ -258,7 +264,10 @@ extension ProcessRecord {
         case .open: acts = state.instance?.isEnding == false
         case .ended(let stopped, let goesOn): (acts, isStopped, work.isDone) = (goesOn, stopped, !goesOn)
         }
-        if acts { work.step = state.agenda.next(at: work.now, wall: wall, isInTurn: isInTurn) }
+        if acts {
+            work.step = state.agenda.next(at: work.now, wall: wall, isInTurn: isInTurn, isMember: keeper.isMember)
+        }
+        if !acts { work.step.activities.unbegun = state.agenda.takeClaims() }
         if acts, state.instance == nil { work.isDone = state.agenda.isDone }
         if work.step.touches || !work.step.timers.isEmpty || !work.step.sends.isEmpty { state.lastWork = work.now }
         if let wake = work.step.wake, state.wake.map({ $0 <= wake }) == true { work.step.wake = nil }

@@ -19,6 +19,24 @@ distributed actor StoryEntity: Entity {
         state += 1
         try await send(to: other) { try await $0.add(1) }
     }
+
+    distributed func double(_ number: Int) async throws {
+        try await perform(StoryActivity(number: number)) { try await $0.doubled($1) }
+    }
+
+    distributed func doubled(_ answer: SendAnswer<Int>) { if case .value(let number) = answer { state += number } }
+}
+
+/// Its first attempt fails.
+struct StoryActivity: Activity {
+    let number: Int
+
+    static var retry: ActivityRetry { .attempts(9, backOff: .milliseconds(10) ... .seconds(1)) }
+
+    func run(_ context: ActivityContext) throws -> Int {
+        if context.attempt == 1 { throw Story.Fault(description: "away") }
+        return number * 2
+    }
 }
 
 extension Combination {
@@ -48,6 +66,11 @@ extension Story {
         let kept = settings.store != .noStore || settings.instances > 1 ? 3 : 0
         try demand(count == kept, "the entity counts \(count), not \(kept)")
         try await stopEntities()
+        let worker = hub[StoryEntity.self, "worker"]
+        try await worker.double(4)
+        try await eventually { try await worker.add(0) > 0 }
+        try demand(try await worker.add(0) == 8, "the activity has not answered once")
+        try await hub.stop(worker.id.child)
     }
 
     /// An entity is stopped while it owes a send, and another is erased after a call with a key.

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The limits of activities.
+extension Limits {
+    /// How long an attempt may wait for the commit that lets it begin.
+    package static let attemptConfirmation = sendConfirmation
+    /// The time between two looks at an attempt. If both find it overdue or its node gone, it has failed.
+    package static let attemptLook: Duration = .seconds(5)
+    /// The processes that wait for a place of one activity on a node. Further ones ask again later.
+    package static let queuedProcesses = 1_000_000
+    /// When a process that waits for a place asks again, in case its node is lost while it sleeps. Each process before
+    /// it in the queue adds a step, so that a long queue causes few wakes.
+    package static let placeReminder: ClosedRange<Duration> = .seconds(10) ... .seconds(600)
+    package static let placeReminderStep: Duration = .milliseconds(100)
+    /// How long a node tries to tell a process how an attempt has ended, and the pauses between.
+    package static let reportPatience: Duration = .seconds(600)
+    package static let reportPause = sendPause
+    /// What a leaving node keeps of its time, to report the attempts that it cancels.
+    package static let lastReports: Duration = .seconds(2)
+    /// The longest deadline of an attempt of an activity, and of a send.
+    package static let activityDeadline: Duration = .seconds(86_400)
+    package static let sendDeadline: Duration = .seconds(3_600)
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// What the outside service has seen of each activity, and what its process was told. The ``StopBook`` checks that no
+/// call-back takes effect twice.
+struct ActivityLedger {
+    struct Entry {
+        let name: MethodName
+        let maker: ChildID
+        let increment: CallBook.State
+        let madeAt: Time
+        /// The call of its call-back.
+        let then: Int?
+        var begins = 0
+        var hasSucceeded = false
+        var mayBeCancelled = false
+    }
+
+    static let terms: [MethodName: ActivityTerms] = [
+        "once": ActivityTerms(attempts: 1, backOff: .seconds(1) ... .seconds(1), deadline: .seconds(2)),
+        "retried": ActivityTerms(attempts: 3, backOff: .milliseconds(200) ... .seconds(3), deadline: .seconds(2)),
+    ]
+    static let places = 4
+    /// Each attempt may be lost with its node, and its process may sleep in that node's queue.
+    static let patience: Time = .seconds(50)
+
+    /// By their keys, which are numbers of calls.
+    var entries: [Int: Entry] = [:]
+    /// What the increment of a call-back was told, as it is encoded.
+    var answers: [CallBook.State: [UInt8]] = [:]
+    /// The arguments and results of calls with reports, because a simulated call carries only its number.
+    var reports: [Int: ActivityReport] = [:]
+    var results: [Int: Bool] = [:]
+
+    mutating func begin(_ key: Int, on hub: HostedHub) {
+        entries[key]?.begins += 1
+        guard let entry = entries[key], entry.begins > Self.terms[entry.name]?.attempts ?? 0, hub.world.losesNothing,
+            // A merge with a state that had one copy is a fork.
+            hub.world.once.forkedTimers.isEmpty
+        else { return }
+        hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times")
+    }
+
+    /// Call this at rest.
+    func check(on hub: HostedHub) {
+        for (key, entry) in entries.sorted(by: { $0.key < $1.key }) {
+            guard let fault = fault(of: key, entry, in: hub.world) else { continue }
+            return hub.complain(.lost, "activity \(key) of \(entry.maker) \(fault)")
+        }
+    }
+
+    private func fault(of key: Int, _ entry: Entry, in world: HubWorld) -> String? {
+        guard world.stops.isSaved(entry.increment) else {
+            // Without a shared store, a tombstone may meet a second instance, and make its saves needless.
+            let mayBeUnsaved = world.plan.conditions.hubs.store != .shared && StopBook.victims.contains(entry.maker)
+            return entry.begins == 0 || mayBeUnsaved ? nil : "has begun, and was never saved"
+        }
+        let (answer, letter) = (
+            entry.then.flatMap(world.stops.effect(of:)).flatMap { answers[$0] }, world.stops.deadLetters[key]
+        )
+        if entry.begins > 0, letter == .notExecuted || answer == [0x82, 2, Outcome.notExecuted.rawValue] {
+            return "has begun, and is said not to have"
+        }
+        if answer?.starts(with: [0x82, 0]) == true, !entry.hasSucceeded { return "has a value that no attempt gave" }
+        guard entry.madeAt + Self.patience <= world.now, answer == nil else { return nil }
+        if entry.then != nil, !world.isMortal(entry.maker) { return "never calls back" }
+        // A stop makes a dead letter of a call-back that is due.
+        let isReported = letter != nil || entry.then.flatMap { world.stops.deadLetters[$0] } != nil
+        return isReported || entry.hasSucceeded || entry.mayBeCancelled ? nil : "was neither done nor reported"
+    }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import Foundation
+public import HubCore
+internal import Synchronization
+
+/// Work outside the cluster, such as a payment or a mail, that a process has done after its call is saved.
+///
+/// ```swift
+/// struct Charge: Activity {
+///     var cents: Int
+///     func run(_ context: ActivityContext) async throws -> Receipt {
+///         try await context.dependency(Bank.self).charge(cents, key: context.key)
+///     }
+/// }
+/// ```
+///
+/// List its type in ``HubConfiguration/activities``. Its properties are saved with the process's state. See
+/// <doc:Activities>.
+public protocol Activity: Codable, Sendable {
+    /// What ``run(_:)`` returns. It must be `Codable` or `Void`.
+    associatedtype Output: Sendable = Void
+
+    /// The name under which it is saved; by default, that of its type.
+    static var name: String { get }
+    /// How long one attempt may take before it is cancelled; a minute by default, and at most a day.
+    static var deadline: Duration { get }
+    /// How many attempts of this type one node runs at a time; 16 by default.
+    static var concurrency: Int { get }
+    /// How often it is tried; by default 20 times, with pauses that double from a second to an hour.
+    static var retry: ActivityRetry { get }
+    /// The errors that are an answer, such as a declined card. They end the activity, and any other error is retried.
+    static var errors: [any (Error & Codable & Sendable).Type] { get }
+
+    /// Makes one attempt. It runs outside the process's turns, and may run again unless ``retry`` is
+    /// ``ActivityRetry/never``.
+    func run(_ context: ActivityContext) async throws -> Output
+}
+
+extension Activity {
+    /// By default, the name of the type without its module.
+    public static var name: String { String(describing: Self.self) }
+    /// By default a minute.
+    public static var deadline: Duration { .seconds(60) }
+    /// By default 16.
+    public static var concurrency: Int { 16 }
+    /// By default 20 attempts, over about eight hours.
+    public static var retry: ActivityRetry { .attempts(20) }
+    /// By default empty, so every error is retried.
+    public static var errors: [any (Error & Codable & Sendable).Type] { [] }
+}
+
+/// How often an ``Activity`` is tried.
+public struct ActivityRetry: Hashable, Sendable {
+    let attempts: Int
+    let backOff: ClosedRange<Duration>
+
+    /// The activity begins at most once. Use this for a service that takes no idempotency key.
+    public static var never: Self { .attempts(1) }
+
+    /// At most `count` attempts. The first pause is the lower bound of `backOff`, and each later one is twice as long, up
+    /// to the upper bound.
+    public static func attempts(_ count: Int, backOff: ClosedRange<Duration> = .seconds(1) ... .seconds(3_600)) -> Self
+    {
+        Self(attempts: count, backOff: backOff)
+    }
+}
+
+/// What an attempt of an ``Activity`` knows.
+public struct ActivityContext: Sendable {
+    /// A random UUID that is the same in every attempt, also after an operator's retry. Give it to the service as its
+    /// idempotency key.
+    public let key: String
+    /// The number of this attempt, from 1.
+    public let attempt: Int
+    /// The clock that processes read.
+    public let clock: HubClock
+    let environment: HubEnvironment
+
+    /// Returns one of the ``HubConfiguration/dependencies`` of the hub on this node.
+    ///
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the hub has none of this type.
+    public func dependency<Value: Sendable>(_ type: Value.Type) throws(HubError) -> Value {
+        try environment.dependency(type)
+    }
+}
+
+extension HubProcess {
+    /// Has an activity run, if and only if this process keeps the state that it has now. It returns without waiting.
+    ///
+    /// An activity that fails for good becomes a ``DeadLetter``. See <doc:Activities>.
+    ///
+    /// - Returns: the activity's ``ActivityContext/key``.
+    /// - Throws: ``HubError``: ``HubError/Code/invalidConfiguration`` if the hub does not list the activity's type or a
+    ///   member runs a release before 1.2, or an error of ``send(to:_:)``. Nothing runs then.
+    @discardableResult
+    public func perform(_ activity: some Activity) async throws -> String { try keep(activity, then: nil) }
+
+    /// Has an activity run like ``perform(_:)``, and one of this process's own methods called once with its end.
+    ///
+    /// ```swift
+    /// try await perform(Charge(cents: 900)) { try await $0.charged($1) }
+    /// ```
+    ///
+    /// - Parameters:
+    ///   - activity: the work.
+    ///   - then: runs now, with a stand-in for the answer, which it must pass on unchanged to a method of the given
+    ///     process. That method runs like a timer: it is repeated if it throws, and a stop cancels it.
+    /// - Returns: the activity's ``ActivityContext/key``.
+    /// - Throws: ``HubError`` as ``perform(_:)`` does, and ``HubError/Code/invalidConfiguration`` unless `then` passes on
+    ///   the answer exactly once. Nothing runs then.
+    @discardableResult
+    public func perform<Work: Activity, T>(
+        _ activity: Work, then: @Sendable (Self, SendAnswer<Work.Output>) async throws -> T
+    ) async throws -> String {
+        let record = ownRecord
+        record.block()
+        defer { record.release(1) }
+        return try keep(activity, then: try await callBack(then))
+    }
+
+    /// Lets no further attempt of an activity begin, and cancels one that runs on this node. A key that the process does
+    /// not have changes nothing.
+    ///
+    /// If the running attempt still answers, that answer counts. Otherwise the activity is given up, without a dead
+    /// letter.
+    public func cancel(activity key: String) {
+        guard id.info?.record != nil else { return }
+        try? changeAgenda { [hub = id.hub] agenda throws(HubError) in agenda.cancel(activity: key, in: hub) }
+    }
+
+    private func keep<Work: Activity>(_ activity: Work, then: CallBack?) throws -> String {
+        let (key, name) = (UUID().uuidString.lowercased(), MethodName(Work.name))
+        try checkMaySend("perform an activity")
+        guard let keeper = id.info?.instance?.owner.records else {
+            throw HubError(.processStopped, "\(id): no hub runs this actor", outcome: .notExecuted)
+        }
+        try keeper.checkRuns(Work.self, named: name)
+        let call: KeptCall
+        do { call = KeptCall(name, try actorSystem.calls.codec.encode([activity])) } catch {
+            throw HubError(
+                .unencodableArguments, "the activity \(name) cannot be encoded: \(error)", outcome: .notExecuted)
+        }
+        ownRecord.state.withLock { $0.keptCalls += 1 }
+        try changeAgenda { [id] agenda throws(HubError) in
+            try Self.checkNotStopped(id, agenda)
+            try agenda.send(call, to: Receiver(ChildID(key), of: id.hub, kind: .activity), start: nil, then: then)
+        }
+        return key
+    }
+}
+
+/// An activity that has not ended.
+public struct PendingActivity: Hashable, Sendable {
+    /// Its ``ActivityContext/key``.
+    public let key: String
+    /// The ``Activity/name`` of its type.
+    public let name: String
+    /// How many attempts it has had, including one that is running.
+    public let attempts: Int
+    /// Whether an attempt is under way.
+    public let isRunning: Bool
+    /// Whether its process has cancelled it.
+    public let isCancelled: Bool
+    /// Why the last attempt has failed.
+    public let lastError: String?
+    /// When its pause after a failure ends. After that, or if this is `nil`, it runs or waits for a place.
+    public let nextAttempt: HubClock.Instant?
+
+    init(_ send: KeptSend) {
+        let failures = send.failures
+        (key, name, attempts) = (send.receiver.child.rawValue, send.call.method.rawValue, failures.count)
+        (isRunning, isCancelled) = (failures.attempt != nil, failures.isCancelled)
+        lastError = failures.last.isEmpty ? nil : failures.last
+        let pauses = failures.attempt == nil && failures.count > 0 && failures.retryAt > 0 && send.abandoned == nil
+        nextAttempt = pauses ? HubClock.Instant(since1970: .nanoseconds(failures.retryAt)) : nil
+    }
+}
+
+extension ProcessContext {
+    /// The process's activities that have not ended, oldest first.
+    public var pendingActivities: [PendingActivity] {
+        id.info?.readRecord(\.allSends)?.filter(\.isActivity).sorted { $0.id < $1.id }.map(PendingActivity.init) ?? []
+    }
+}

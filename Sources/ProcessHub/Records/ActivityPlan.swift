@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// A registered type of activity.
+struct ActivityPlan: Sendable {
+    let type: any Activity.Type
+    let name: MethodName
+    let terms: ActivityTerms
+    let concurrency: Int
+    let errors: ErrorForms
+    let decode: @Sendable (KeptCall, Codec) throws -> any Activity
+
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration``, which names the setting that is wrong.
+    static func all(_ types: [any Activity.Type]) throws(HubError) -> [MethodName: ActivityPlan] {
+        var plans: [MethodName: ActivityPlan] = [:]
+        for type in types {
+            let plan = try ActivityPlan(type)
+            if let other = plans.updateValue(plan, forKey: plan.name), other.type != type {
+                throw HubError(.invalidConfiguration, "two activities are named \(plan.name)", outcome: .notExecuted)
+            }
+        }
+        return plans
+    }
+
+    private init<Work: Activity>(_ type: Work.Type) throws(HubError) {
+        (self.type, name, concurrency, errors) = (
+            type, MethodName(type.name), type.concurrency, try ErrorForms(type.errors)
+        )
+        terms = ActivityTerms(attempts: type.retry.attempts, backOff: type.retry.backOff, deadline: type.deadline)
+        decode = { call, codec in
+            var offset = CallArray.header(of: call.arguments)?.offset ?? 0
+            return try codec.decodePrefix(Work.self, from: call.arguments, at: &offset)
+        }
+        let rules = [
+            (
+                (try? name.validate()) != nil,
+                "its name must have 1 to \(Limits.nameBytes) bytes, and no control characters"
+            ),
+            (
+                Work.Output.self == Void.self || Work.Output.self is any Codable.Type,
+                "its result must be Codable or Void"
+            ),
+            (
+                terms.deadline > .zero && terms.deadline <= Limits.activityDeadline,
+                "its deadline must be positive, and at most a day"
+            ),
+            (concurrency >= 1, "its concurrency must be at least 1"),
+            (terms.attempts >= 1, "its retry must allow at least 1 attempt"),
+            (
+                terms.backOff.lowerBound > .zero && terms.backOff.upperBound <= .seconds(365 * 86_400),
+                "its pauses must be positive, and at most a year"
+            ),
+        ]
+        guard let (_, why) = rules.first(where: { !$0.0 }) else { return }
+        throw HubError(.invalidConfiguration, "the activity \(type): \(why)", outcome: .notExecuted)
+    }
+
+    /// The name under which a node knows its errors. Hubs may have different activities of one name.
+    func errorKind(in hub: HubID) -> String { "\(ProcessKind.activity) \(hub) \(name)" }
+
+    /// Makes one attempt.
+    func run(_ send: KeptSend, _ context: ActivityContext, with codec: Codec) async -> ActivityReport.End {
+        do {
+            let output: any Sendable = try await decode(send.call, codec).run(context)
+            if send.then == nil { return .value([]) }
+            let bytes =
+                if let output = output as? any Encodable { try? codec.encode(output) } else {
+                    try? codec.encode(Int?.none)
+                }
+            return .value(bytes.flatMap { $0.count <= Limits.keptReplyBytes ? $0 : nil } ?? [])
+        } catch {
+            let text = Instances.text(of: error)
+            guard errors.contains(error) else { return .failed(text) }
+            let kind = errorKind(in: send.receiver.hub)
+            let form = errors.encoded(error, with: codec).flatMap { $0.bytes.count <= Limits.keptReplyBytes ? $0 : nil }
+            // An error that cannot be kept is still final, and arrives as a `RemoteError`.
+            let encoded = EncodedError(
+                kind: kind, type: form?.name ?? "\(Swift.type(of: error))", bytes: form?.bytes ?? [])
+            return .thrown((try? codec.encode(encoded)) ?? [], text)
+        }
+    }
+}

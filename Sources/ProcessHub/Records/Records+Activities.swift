@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+internal import Logging
+internal import Synchronization
+internal import Tracing
+
+// Gives records their places, runs their attempts and reports the ends. `Agenda+Activities.swift` decides.
+
+extension Records {
+    private typealias Holder = ActivityBoard.Holder
+
+    var activityTerms: [MethodName: ActivityTerms] { activities.terms }
+
+    func isMember(_ incarnation: Incarnation) -> Bool { callbacks?.isMember(incarnation) ?? true }
+
+    func checkRuns(_ type: any Any.Type, named name: MethodName) throws(HubError) {
+        guard let plan = activities.plans[name], plan.type == type || calls.rig != nil else {
+            let why = "the hub has no activity \(type): add it to `activities` in the configuration"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        guard let member = members(without: .activities).first else { return }
+        let why = "the member \(member) runs a release before 1.2, which would give the activity \(name) up"
+        throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+    }
+
+    func perform(activitiesOf work: ProcessRecord.Work, for record: ProcessRecord) {
+        let step = work.step.activities
+        guard !step.isEmpty, let kind = record.state.withLock({ $0.agenda.settings.kind }) else { return }
+        let holder = Holder(
+            child: work.id.child, kind: kind, orphan: work.instance == nil ? ObjectIdentifier(record) : nil)
+        // A trap must not ban the system processes of all other processes.
+        let code = { (attempt: ActivityAttempt) in
+            work.instance.flatMap {
+                kind.isSystem
+                    ? nil : self.instances.code(TrapSite(.serving, "activity \(attempt.send.call.method)"), of: $0)
+            }
+        }
+        for attempt in step.attempts { begin(attempt, as: code(attempt), of: holder, record) }
+        for attempt in step.unbegun { giveBack(attempt, of: holder, record) }
+        for stamp in step.cancelled { activities.state.withLock { $0.running[stamp] }?.task.cancel() }
+        for name in step.asks {
+            let (behind, wall) = (activities.state.withLock { $0.lanes[name]?.queue.ask(holder) } ?? 0, wall)
+            if behind > 0 { record.change { $0.agenda.waits(for: name, behind: behind, at: wall) } }
+            offerPlaces(of: name)
+        }
+    }
+
+    // MARK: Places
+
+    private func offerPlaces(of name: MethodName) {
+        while let holder = activities.state.withLock({ $0.lanes[name]?.queue.offer() }) {
+            guard holder.orphan == nil, instance(of: holder.child)?.isEnding != false else {
+                claim(name, for: holder)
+                continue
+            }
+            activities.track {
+                _ = await self.tell(holder.child, of: holder.kind, [])
+                self.claim(name, for: holder)
+                self.offerPlaces(of: name)
+            }
+        }
+    }
+
+    /// A process that is on another node by now has asked there.
+    private func claim(_ name: MethodName, for holder: Holder) {
+        activities.state.withLock { $0.lanes[name]?.queue.found(holder) }
+        let record =
+            if let key = holder.orphan { state.withLock { $0.orphans[key] } } else {
+                instance(of: holder.child)?.info.record
+            }
+        let (stamp, wall) = (calls.server.mintEpoch().stamp, wall)
+        let isClaimed = record?.change { state in
+            state.isClosed == (holder.orphan != nil)
+                && state.agenda.claim(name, as: stamp, at: Clock.elapsed(), wall: wall)
+        }
+        if isClaimed != true { activities.state.withLock { $0.lanes[name]?.queue.free() } }
+    }
+
+    private func freePlace(of name: MethodName) {
+        activities.state.withLock { $0.lanes[name]?.queue.free() }
+        offerPlaces(of: name)
+    }
+
+    private func giveBack(_ attempt: ActivityAttempt, of holder: Holder, _ record: ProcessRecord) {
+        activities.track {
+            self.freePlace(of: attempt.send.call.method)
+            await self.report(attempt.report(.notBegun), of: holder, record)
+        }
+    }
+
+    // MARK: Attempts
+
+    private func begin(_ attempt: ActivityAttempt, as code: ProcessCode?, of holder: Holder, _ record: ProcessRecord) {
+        let (name, running) = (attempt.send.call.method, ActivityBoard.Running())
+        let isOpen = deliveries.mark.phase(of: holder.child) == .open
+        let mayBegin = activities.state.withLock { state in
+            guard isOpen, !state.isClosed else { return false }
+            state.running[attempt.stamp] = running
+            state.lanes[name]?.load.running += 1
+            return true
+        }
+        guard mayBegin, let plan = activities.plans[name] else { return giveBack(attempt, of: holder, record) }
+        let limit = plan.terms.deadline
+        let timer = calls.deadlines.add(
+            .action { running.interrupt("no answer within its deadline of \(limit)") },
+            at: Clock.elapsed().advanced(by: limit))
+        activities.track {
+            let end = await running.end.value()
+            self.calls.deadlines.cancel(timer)
+            self.activities.count(end, of: name)
+            if case .failed(let why) = end { self.log(failure: why, of: attempt, holder) }
+            await self.report(attempt.report(end), of: holder, record)
+        }
+        let strand = calls.rig?.hand.clock.beginStrand()
+        // An attempt that ignores its cancellation keeps its place until it ends.
+        let task = Task.detached {
+            let end = await ManualClock.Strand.$current.withValue(strand) {
+                await self.run(attempt, plan, as: code, of: holder)
+            }
+            self.activities.state.withLock { state in
+                state.running[attempt.stamp] = nil
+                state.lanes[name]?.load.running -= 1
+            }
+            self.freePlace(of: name)
+            guard !running.end.fulfill(end), end.isFinal else { return }
+            self.activities.track { await self.report(attempt.report(end), of: holder, record) }
+        }
+        running.task.runs(task)
+    }
+
+    private func run(_ attempt: ActivityAttempt, _ plan: ActivityPlan, as code: ProcessCode?, of holder: Holder) async
+        -> ActivityReport.End
+    {
+        let (send, environment) = (attempt.send, activities.environment)
+        let context = ActivityContext(
+            key: send.receiver.child.rawValue, attempt: attempt.number, clock: instances.actorSystem.clock,
+            environment: environment)
+        let isTraced = environment.interceptors.contains { $0 is TracingInterceptor }
+        let span = isTraced ? startSpan("process_hub activity \(plan.name)", context: .topLevel) : nil
+        defer { span?.end() }
+        span?.describe(ProcessID(hub: hub, child: send.sender ?? holder.child), on: calls.name) {
+            ($0["process_hub.activity.key"], $0["process_hub.activity.attempt"]) = (
+                context.key.toSpanAttribute(), context.attempt.toSpanAttribute()
+            )
+        }
+        let end = await ServiceContext.$current.withValue(span?.context) {
+            guard let code else { return await plan.run(send, context, with: calls.codec) }
+            return await code.run { await plan.run(send, context, with: calls.codec) }
+        }
+        if case .failed(let why) = end { span?.setStatus(SpanStatus(code: .error, message: why)) }
+        return end
+    }
+
+    private func log(failure why: String, of attempt: ActivityAttempt, _ holder: Holder) {
+        guard failedAttempts.admits(at: Clock.elapsed()), !calls.hasCrashed else { return }
+        let facts = [
+            "child": (attempt.send.sender ?? holder.child).rawValue, "activity": attempt.send.call.method.rawValue,
+            "key": attempt.send.receiver.child.rawValue, "attempt": "\(attempt.number)", "why": why,
+        ]
+        logger.warning("an attempt of an activity failed", metadata: facts.mapValues { "\(Escaped($0))" })
+    }
+
+    // MARK: Reports
+
+    private func report(_ report: ActivityReport, of holder: Holder, _ record: ProcessRecord) async {
+        guard let bytes = try? calls.codec.encode(report) else { return }
+        var reporting = ActivityReporting(hasHeir: heir(of: holder.child) != nil, at: Clock.elapsed())
+        while callbacks != nil, !calls.hasCrashed {
+            let wall = wall
+            if record.change({ $0.agenda.isOrphan && $0.agenda.heard(report, in: hub, at: wall) }) { return }
+            let (child, kind) = reporting.asksHeir ? (holder.child.heir, ProcessKind.heir) : (holder.child, holder.kind)
+            let answer = await tell(child, of: kind, bytes)
+            let isInTransit = record.state.withLock { $0.agenda.isOrphan && $0.agenda.mayPassOn(report, in: hub) }
+            guard let pause = reporting.heard(answer, isInTransit: isInTransit, at: Clock.elapsed()) else { return }
+            try? await Task.sleep(for: pause)
+        }
+    }
+
+    /// Wakes the process if it sleeps, and starts none.
+    private func tell(_ child: ChildID, of kind: ProcessKind, _ report: [UInt8]) async -> ActivityReporting.Answer {
+        var frame = CallFrame()
+        frame.bound(at: Clock.elapsed().advanced(by: calls.callDeadline))
+        do {
+            let (id, method) = (ProcessID(hub: hub, child: child), calls.sender.method(ActivityReport.method, of: kind))
+            return try await calls.sender.callRemotely(id, method, report, frame, once: .activity) == [1]
+                ? .taken : .notOwed
+        } catch {
+            return [.unknownProcess, .wrongKind].contains((error as? HubError)?.code) ? .notOwed : .missed
+        }
+    }
+}
