@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Ada bids while no server runs, and her app is killed. Her bid counts when both are back, and Bob outbids her. Then all
 # nodes are killed and started again. Nobody calls the auction, but it closes at its time, and both apps see that.
+# The bank loses its first answer, and Bob is charged once.
 set -euo pipefail
 cd "$(dirname "$0")"
 swift build "$@"
@@ -28,4 +29,7 @@ sees bob "20 is accepted as bid 2"
 for name in a b c; do crash $name; done
 for name in a b c; do start $name; done
 for name in ada bob; do sees $name "sold to bob at 20 with bid 2"; done
+sees bob "bob has paid 20"
+charges=("$logs"/charge-*)
+((${#charges[@]} == 1)) || { echo "bob was charged ${#charges[@]} times"; exit 1; }
 echo "the lamp was sold to bob for 20"

@@ -14,6 +14,8 @@ public struct Standing: Codable, Equatable, Sendable {
     public var bids = 0
     public var leader: String?
     public var isClosed = false
+    /// How the winner's payment has ended.
+    public var payment: String?
 
     public init() {}
 }

@@ -27,8 +27,15 @@ distributed actor Auction: Entity, Publishing {
         return state
     }
 
-    distributed func close() {
+    distributed func close() async throws {
         state.isClosed = true
+        publish(state)
+        guard let winner = state.leader else { return }
+        try await perform(Charge(bidder: winner, price: state.price)) { try await $0.charged($1) }
+    }
+
+    distributed func charged(_ answer: SendAnswer<String>) {
+        state.payment = if case .value(let receipt) = answer { receipt } else { "the payment has failed" }
         publish(state)
     }
 }

@@ -15,6 +15,8 @@ let node = Node(
     name: NodeName(name), listen: .loopback(port), discovery: .seeds(ports.values.map { "127.0.0.1:\($0)" }))
 let hub = try Hub("auctions", on: node) {
     $0.processes = [Auction.self]
+    $0.activities = [Charge.self]
+    $0.dependencies[Bank.self] = Bank(folder: folder)
     $0.store = .directory("\(folder)/\(name)")
     $0.partition = .majority(initialSize: 3)
     $0.waitsForMissingMembers = true

@@ -50,6 +50,9 @@ try await withThrowingDiscardingTaskGroup { [lot] group in
         guard let now = state.value, now != shown else { continue }
         say("\(now.isClosed ? "sold to" : "led by") \(now.leader ?? "nobody") at \(now.price) with bid \(now.bids)")
         shown = now
-        if now.isClosed { group.cancelAll(); break }
+        guard let payment = now.payment else { continue }
+        say(payment)
+        group.cancelAll()
+        break
     }
 }
