@@ -107,6 +107,11 @@ paths:
                   failingCount: {type: integer}
                   stuckSends: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/StuckSend"}}
                   deadLetterCount: {type: integer, description: Of the hubs whose dead letters could be counted within a second}
+                  activities:
+                    description: The types of activity that a member has had work for, the failing ones first
+                    type: array
+                    maxItems: 20
+                    items: {$ref: "#/components/schemas/ActivityLoad"}
                   orphans: {type: array, maxItems: 20, items: {type: string}, description: A sentence for each kind that has stored entities and that no member runs}
                   crashCosts: {type: array, items: {type: string}, description: What a crash may cost each kind of this node}
                   quarantines:
@@ -1184,6 +1189,21 @@ components:
         outcome: {$ref: "#/components/schemas/Outcome"}
         needsForce: {type: boolean, description: "It may have run, or a `sendFailed` hook may have refunded it"}
         isErased: {type: boolean, description: "Only there if its sender or receiver was erased, so that it cannot be retried"}
+        activityKey: {type: string, description: "Only there for an activity. In `send`, `method` is then its name and `failures` its attempts"}
+    ActivityLoad:
+      type: object
+      required: [hub, name, limit, running, waiting, answered, failed, isFailing]
+      properties:
+        hub: {type: string}
+        name: {type: string}
+        limit: {type: integer, description: The attempts that one node runs at a time}
+        running: {type: integer}
+        waiting: {type: integer, description: The processes that wait for a place}
+        answered: {type: integer, description: Attempts since the nodes started that returned or threw a registered error}
+        failed: {type: integer, description: The other attempts since then}
+        isFailing: {type: boolean, description: "Whether the last attempt has failed, within the last two hours"}
+        lastError: {type: string}
+        lastFailure: {$ref: "#/components/schemas/Time"}
     StuckSend:
       type: object
       required: [hub, sender, isSenderStopped, send, seconds]
@@ -1257,12 +1277,26 @@ components:
         stalled: {type: string, description: "What it waits for, if it has been unable to start or to commit for ten seconds"}
         pendingFault: {type: string, description: "Why `pending` is missing"}
         pending:
-          description: Its first 100 timers and its first 100 sends that are not confirmed
+          description: Its first 100 timers, sends that are not confirmed, and activities that have not ended
           type: object
           required: [timers, timerCount, sends, sendCount]
           properties:
             timerCount: {type: integer}
             sendCount: {type: integer}
+            activityCount: {type: integer}
+            activities:
+              type: array
+              items:
+                type: object
+                required: [key, name, attempts, isRunning, isCancelled]
+                properties:
+                  key: {type: string}
+                  name: {type: string}
+                  attempts: {type: integer, description: Including one that runs}
+                  isRunning: {type: boolean}
+                  isCancelled: {type: boolean}
+                  lastError: {type: string}
+                  nextAttempt: {$ref: "#/components/schemas/Time"}
             timers:
               type: array
               items:

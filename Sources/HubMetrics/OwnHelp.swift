@@ -6,11 +6,14 @@ extension PrometheusMetrics {
     package static let ownHelp = [
         "metrics_refused_total":
             "Metrics omitted because the limit was reached or the name is used by another type.",
+        "process_hub_activities_running": "Attempts of activities that this node runs, by type.",
+        "process_hub_activities_waiting": "Processes that wait for a place for an activity on this node, by type.",
+        "process_hub_activity_attempts_total": "Attempts of activities that have answered or failed, by type.",
         "process_hub_call_duration_seconds": "How long calls took, on the caller's side or in the method.",
         "process_hub_call_errors_total": "Calls that ended with an error.",
         "process_hub_calls_total": "Calls and casts that ended, with or without an error.",
         "process_hub_certificate_seconds_left": "Seconds until the node's or the CA's certificate expires.",
-        "process_hub_dead_letters_total": "Sends that were given up and kept as dead letters.",
+        "process_hub_dead_letters_total": "Sends and activities that were given up and kept as dead letters.",
         "process_hub_dropped_answers_total": "Replies dropped because the send queue was full.",
         "process_hub_dropped_casts_total": "Casts that were accepted but could not be delivered.",
         "process_hub_dropped_dead_letters_total": "Dead letters that were dropped to make room for later ones.",

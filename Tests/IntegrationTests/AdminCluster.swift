@@ -57,7 +57,9 @@ struct AdminCluster: Sendable {
         return (answer.status, String(decoding: answer.body, as: UTF8.self))
     }
 
-    func phub(_ words: String...) async throws -> (status: Int32, output: String) {
+    func phub(_ words: String...) async throws -> (status: Int32, output: String) { try await phub(words) }
+
+    func phub(_ words: [String]) async throws -> (status: Int32, output: String) {
         try await Program.run(words, environment: ["PHUB_STATUS": directory.path])
     }
 }

@@ -12,6 +12,18 @@ import Testing
 
 @Suite("Dead letters and stuck sends over HTTP", .live)
 struct FailedSendsTests {
+    struct Jam: Error, CustomStringConvertible { var description: String { "paper\u{1B}[2J jam" } }
+
+    struct Fax: Activity {
+        static var retry: ActivityRetry { .attempts(2, backOff: .seconds(3_000) ... .seconds(3_000)) }
+        func run(_: ActivityContext) throws { throw Jam() }
+    }
+
+    struct Telegram: Activity {
+        static var retry: ActivityRetry { .never }
+        func run(_: ActivityContext) throws { throw Jam() }
+    }
+
     distributed actor Desk: Replicated {
         static var kind: ProcessKind { "desk" }
         private var notes: [String] = []
@@ -28,6 +40,11 @@ struct FailedSendsTests {
             notes.append(note)
         }
 
+        distributed func order() async throws {
+            for activity in [Fax(), Fax()] { try await perform(activity) }
+            try await perform(Telegram())
+        }
+
         distributed func jam(_ isJammed: Bool) { self.isJammed = isJammed }
         distributed func all() -> [String] { notes }
 
@@ -39,6 +56,7 @@ struct FailedSendsTests {
         let store = MemoryStore()
         try await AdminCluster.run(["a", "b"]) {
             ($0.processes, $0.store) = ([Desk.self], store)
+            $0.activities = [Fax.self, Telegram.self]
         } _: {
             try await body($0, $0.hubs[0])
         }
@@ -85,6 +103,30 @@ struct FailedSendsTests {
             #expect(try await cluster.phub("set-aside", "retry", ids[0]).output.contains("unknownSend"))
             try await ask(until: { $0 == ["secret"] }) { try await bob.all() }
             #expect(try await hub.deadLetters().isEmpty)
+        }
+    }
+
+    @Test("top, lookup and why show failing activities with their error as text, and a dead letter has its key")
+    func activities() async throws {
+        try await run { cluster, hub in
+            try await hub.start(Desk.self, id: "ann").order()
+            let letter = try await list(cluster) { $0.deadLetters?.count == 1 }.deadLetters?.first
+            let key = try #require(letter?.activityKey)
+            try await ask(until: { $0.filter { $0.nextAttempt != nil }.count == 2 }) {
+                try await hub.pending(of: "ann").activities
+            }
+            let overview = try await cluster.client.ask(OverviewAnswer.self, .GET, ["v1", "overview"])
+            #expect(
+                overview.activities?.map { "\($0.name) \($0.failed) \($0.isFailing)" } == [
+                    "Fax 2 true", "Telegram 1 true",
+                ])
+            for (command, words) in [
+                (["top"], "Fax last failed"), (["lookup", "ann"], "is tried again in 50 min, after 1 attempt"),
+                (["why", "ann"], "It has 2 activities"), (["set-aside"], "activity with the key \(key)"),
+            ] {
+                let text = try await cluster.phub(command).output
+                #expect(text.contains(words) && text.contains("[2J jam") && !text.contains("\u{1B}"), "\(text)")
+            }
         }
     }
 

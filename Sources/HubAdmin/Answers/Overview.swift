@@ -29,6 +29,8 @@ package struct OverviewAnswer: Codable, Sendable {
     package var orphans: [String]?
     /// Of all hubs whose letters could be counted. Left out if there is no such hub, and by earlier releases.
     package var deadLetterCount: Int?
+    /// Earlier releases leave it out.
+    package var activities: [ShownActivityLoad]?
 }
 
 /// What a member says of itself.

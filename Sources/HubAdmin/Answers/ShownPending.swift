@@ -24,11 +24,25 @@ package struct ShownPending: Codable, Hashable, Sendable {
         package var lastError: String?
     }
 
+    package struct Activity: Codable, Hashable, Sendable {
+        package var key: String
+        package var name: String
+        package var attempts: Int
+        package var isRunning: Bool
+        package var isCancelled: Bool
+        package var lastError: String?
+        /// When its pause after a failure ends.
+        package var nextAttempt: String?
+    }
+
     /// The first of them, and the numbers of all.
     package var timers: [Timer]
     package var timerCount: Int
     package var sends: [Send]
     package var sendCount: Int
+    /// Earlier releases leave them out.
+    package var activities: [Activity]?
+    package var activityCount: Int?
 }
 
 extension ShownPending.Send {
@@ -48,17 +62,46 @@ extension ShownPending {
                 periodSeconds: $0.period.map { $0 / .seconds(1) }, failures: $0.failures, lastError: $0.lastError)
         }
         let sends = pending.sends.map(Send.init)
-        self.init(timers: timers, timerCount: pending.timerCount, sends: sends, sendCount: pending.sendCount)
+        let activities = pending.activities.map {
+            Activity(
+                key: $0.key, name: $0.name, attempts: $0.attempts, isRunning: $0.isRunning, isCancelled: $0.isCancelled,
+                lastError: $0.lastError, nextAttempt: $0.nextAttempt.map(text))
+        }
+        self.init(
+            timers: timers, timerCount: pending.timerCount, sends: sends, sendCount: pending.sendCount,
+            activities: activities, activityCount: pending.activityCount)
     }
 }
 
 extension ShownPending {
-    /// What holds its work up, in sentences.
+    /// What it waits for, in sentences.
     var troubles: [String] {
+        var sentences: [String] = []
         // Only the first send to each receiver is attempted, so only that has an error.
         let stuck = sends.filter { $0.lastError != nil }
-        guard let send = stuck.first else { return [] }
-        return ["Its send \(send.id) of \(send.method) to \(send.to) is stuck: \(send.lastError ?? "")."]
-            + (stuck.count > 1 ? ["Other sends are stuck too."] : [])
+        if let send = stuck.first {
+            sentences.append("Its send \(send.id) of \(send.method) to \(send.to) is stuck: \(send.lastError ?? "").")
+            if stuck.count > 1 { sentences.append("Other sends are stuck too.") }
+        }
+        if let activity = activities?.first(where: { $0.lastError != nil }) ?? activities?.first {
+            sentences.append("Its activity \(activity.text).")
+            if let count = activityCount, count > 1 { sentences.append("It has \(count) activities in all.") }
+        }
+        return sentences
+    }
+}
+
+extension ShownPending.Activity {
+    /// Its name, its key and where it stands.
+    package var text: String {
+        "\(name) with the key \(key) \(progress)\(lastError.map { "; last error: \($0)" } ?? "")"
+    }
+
+    private var progress: String {
+        if isRunning { return "runs attempt \(attempts)\(isCancelled ? ", and is cancelled" : "")" }
+        let past = attempts == 0 ? "" : ", after \(attempts) attempt\(attempts == 1 ? "" : "s")"
+        if isCancelled { return "is cancelled\(past)" }
+        guard let nextAttempt, nextAttempt > ShownTime.now else { return "waits for a place\(past)" }
+        return "is tried again \(ShownTime.distance(of: nextAttempt))\(past)"
     }
 }

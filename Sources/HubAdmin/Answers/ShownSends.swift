@@ -12,11 +12,13 @@ package struct ShownDeadLetter: Codable, Sendable {
     package var needsForce: Bool
     /// Left out unless it is `true`.
     package var isErased: Bool?
+    /// Only there for an activity. The send's method is then its name, and the send's failures are its attempts.
+    package var activityKey: String?
 
     init(_ letter: DeadLetter) {
         (hub, sender) = (letter.failed.sender.hub.rawValue, letter.failed.sender.child.rawValue)
         (send, outcome, needsForce) = (.init(letter.failed.send), letter.failed.outcome.word, letter.needsForce)
-        isErased = letter.isErased ? true : nil
+        (isErased, activityKey) = (letter.isErased ? true : nil, letter.failed.activityKey)
         time = ShownTime.text(letter.time.since1970.wholeNanoseconds / 1_000_000)
     }
 }

@@ -79,8 +79,10 @@ function stuckEntry({ hub, sender, isSenderStopped, send, seconds }) {
 }
 
 /** What a retry of a dead letter may repeat. */
-function riskOf({ send: { failures }, outcome, needsForce, isErased }) {
+function riskOf({ send: { failures }, outcome, needsForce, isErased, activityKey }) {
     if (isErased) return "Its arguments were erased, so it cannot be retried.";
+    if (activityKey && outcome === "executed") return "It ran, and ended with one of its registered errors.";
+    if (activityKey && failures > 0) return `It had ${failures === 1 ? "one attempt" : `${failures} attempts`}, and the service may have done the work.`;
     if (outcome !== "notExecuted") return "It may have run.";
     const past = failures === 0 ? "It did not run."
         : `Its method ran and threw ${failures === 1 ? "once" : `${failures} times`}. An entity's changes were undone, but outside effects may have happened.`;
@@ -88,20 +90,22 @@ function riskOf({ send: { failures }, outcome, needsForce, isErased }) {
 }
 
 function letterEntry(letter) {
-    const { hub, sender, send, time, needsForce, isErased } = letter;
+    const { hub, sender, send, time, needsForce, isErased, activityKey } = letter;
     const risk = riskOf(letter);
     const facts = `in hub ${hub}, given up at ${new Date(time).toLocaleString("en-GB")}. ${risk}`;
     const { section, part, path } = sendEntry(sender, send, facts, ".stuck");
+    if (activityKey) part("h3").textContent = `Activity ${send.method} of ${sender}, with the key ${activityKey}`;
     part(".show").onclick = () => {
         part("pre").hidden = false;
         show(part("pre"), path, { hub }, "arguments");
     };
     part(".retry").hidden = part(".show").hidden = Boolean(isErased);
     if (needsForce) part(".retry").textContent = "Force a retry";
-    const question = `${risk} Send it to ${send.to} again${needsForce ? ", although it may count twice" : ""}?`;
-    part(".retry").onclick = () => change(question, "It is sent again.", "POST", `${path}/retry`, { hub }, { force: needsForce });
+    const again = activityKey ? "Run it again with the same key" : `Send it to ${send.to} again`;
+    const question = `${risk} ${again}${needsForce ? ", although it may count twice" : ""}?`;
+    part(".retry").onclick = () => change(question, "It is tried again.", "POST", `${path}/retry`, { hub }, { force: needsForce });
     part(".discard").onclick = () =>
-        change(`Delete this send to ${send.to} for good?`, "The dead letter is discarded.", "DELETE", path, { hub });
+        change(`Delete this ${activityKey ? "activity" : `send to ${send.to}`} for good?`, "The dead letter is discarded.", "DELETE", path, { hub });
     return section;
 }
 

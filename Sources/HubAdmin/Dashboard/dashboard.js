@@ -135,6 +135,7 @@ async function loadOverview() {
     showFailing(overview);
     showLoads("busiest", overview.busiest, hottest(overview));
     showLoads("queues", overview.queues);
+    showActivities(overview.activities ?? []);
     showEvents("feed", overview.events);
 }
 
@@ -160,7 +161,7 @@ function troubleOf({ isAnswering, health }) {
 
 /** What is wrong, in a line each. */
 function showVerdict(overview) {
-    const { dead, nodes, failing, failingCount, quarantines, queues, stuckSends = [], orphans = [], deadLetterCount } = overview;
+    const { dead, nodes, failing, failingCount, quarantines, queues, stuckSends = [], orphans = [], activities = [], deadLetterCount } = overview;
     const lines = [
         ...dead.map((node) => ({ tone: "bad", text: `Node ${node.name} died ${distance(node.time, now())}: ${node.why}.` })),
         ...nodes.filter(troubleOf).map((node) => ({ tone: "bad", text: `Node ${node.name} ${troubleOf(node)}.` })),
@@ -175,6 +176,9 @@ function showVerdict(overview) {
     if (stuckSends.length > 0) {
         const [{ send, seconds: time }, more] = [stuckSends[0], stuckSends.length > 1 ? " Others are stuck too." : ""];
         lines.push({ tone: "bad", aside: "See stuck sends", text: `A send of ${send.method} to ${send.to} has been stuck for ${seconds(time)}: ${send.lastError}.${more}` });
+    }
+    for (const { name, lastFailure, lastError } of activities.filter((load) => load.isFailing)) {
+        lines.push({ tone: "bad", text: `The last attempt of the activity ${name} failed ${distance(lastFailure, now())}: ${lastError}.` });
     }
     if (deadLetterCount > 0) {
         lines.push({ tone: "bad", aside: "See dead letters", text: `${plural(deadLetterCount, "dead letter waits", "dead letters wait")} to be retried or discarded.` });
@@ -273,6 +277,19 @@ function showLoads(name, loads, marked) {
     $(`${name}-none`).hidden = loads.length > 0;
 }
 
+function showActivities(loads) {
+    show($("activities"), loads, ({ hub, name }) => `${hub}\n${name}`, "activity-row", (row, load) => {
+        const count = (name) => load[name].toLocaleString("en");
+        write(row, {
+            name: load.name, mark: `${load.hub} · ${count("limit")} per node`,
+            running: count("running"), waiting: count("waiting"), answered: count("answered"), failed: count("failed"),
+            error: load.lastError && `${distance(load.lastFailure, now())}: ${load.lastError}`,
+        });
+        part(row, "error").className = load.isFailing ? "error" : "quiet";
+    });
+    $("activities").closest("section").hidden = loads.length === 0;
+}
+
 function showEvents(name, events) {
     show($(name), events.map((event, place) => ({ ...event, place })), (event) => String(event.place), "event-row", (row, event) => {
         row.className = event.isBad ? "bad" : "";
@@ -354,7 +371,15 @@ function showProcess(process, placement) {
     choices($("target"), targets.map((other) => other.name));
 }
 
-function pendingLines({ timers, timerCount, sends, sendCount }) {
+function activityLine({ name, key, attempts, isRunning, isCancelled, lastError, nextAttempt }) {
+    const past = attempts > 0 ? `, after ${plural(attempts, "attempt")}` : "";
+    const stand = isRunning ? `runs attempt ${attempts}${isCancelled ? ", and is cancelled" : ""}`
+        : isCancelled ? `is cancelled${past}`
+        : Date.parse(nextAttempt) > now() ? `is tried again ${distance(nextAttempt, now())}${past}` : `waits for a place${past}`;
+    return `Activity ${name} with the key ${key} ${stand}${lastError ? `; last error: ${lastError}` : ""}`;
+}
+
+function pendingLines({ timers, timerCount, sends, sendCount, activities = [], activityCount }) {
     const failed = ({ failures, lastError }) => lastError ? `; ${failures > 0 ? `failed ${plural(failures, "time")}: ` : ""}${lastError}` : "";
     const period = ({ periodSeconds }) => periodSeconds ? `, every ${seconds(periodSeconds)}` : "";
     return [
@@ -362,6 +387,8 @@ function pendingLines({ timers, timerCount, sends, sendCount }) {
         timerCount > timers.length && `and ${plural(timerCount - timers.length, "more timer")}`,
         ...sends.map((send) => `Send to ${send.to}: ${send.method}${failed(send)}`),
         sendCount > sends.length && `and ${plural(sendCount - sends.length, "more send")}`,
+        ...activities.map(activityLine),
+        activityCount > activities.length && `and ${plural(activityCount - activities.length, "more activity", "more activities")}`,
     ].filter(Boolean);
 }
 

@@ -61,7 +61,9 @@ struct OverviewRoutes: Sendable {
             events: all.flatMap(\.events).shown,
             stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) },
             orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)),
-            deadLetterCount: await letters)
+            deadLetterCount: await letters,
+            activities: ShownActivityLoad.all(
+                in: all.compactMap(\.activities), at: HubClock().now.since1970.wholeNanoseconds / 1_000_000))
     }
 
     /// The processes whose troubles the members report, and those that are down or quarantined without a report.

@@ -4,7 +4,7 @@ internal import CoreMetrics
 internal import ProcessHub
 internal import Synchronization
 
-/// Gauges for process and member counts, updated on every scrape.
+/// Gauges for the counts of processes, members and activities, updated on every scrape.
 final class Census: Sendable {
     private let node: Node
     private let factory = MetricsSystem.factory
@@ -23,5 +23,6 @@ final class Census: Sendable {
         kinds.withLock { $0.formUnion(here.keys) }
         Gauge(label: "process_hub_failing_processes", factory: factory).record(counts.failing)
         Gauge(label: "process_hub_members", factory: factory).record(node.members.count)
+        node.measureActivities()
     }
 }

@@ -97,6 +97,20 @@ struct Meters: Sendable {
         return { gauge.record($0) }
     }
 
+    /// The counter of an activity's attempts that have answered, or of those that have failed.
+    static func attempts(of activity: String, in hub: String, haveAnswered: Bool) -> Counter {
+        let dimensions = [("hub", hub), ("activity", activity), ("result", haveAnswered ? "answered" : "failed")]
+        return Counter(label: "process_hub_activity_attempts_total", dimensions: dimensions)
+    }
+
+    /// Shows how a type of activity fares. Its counters then exist, so that a rate sees their first events.
+    static func show(_ load: ActivityLoad, in hub: String) {
+        let dimensions = [("hub", hub), ("activity", load.name)]
+        Gauge(label: "process_hub_activities_running", dimensions: dimensions).record(load.running)
+        Gauge(label: "process_hub_activities_waiting", dimensions: dimensions).record(load.waiting)
+        for haveAnswered in [true, false] { _ = attempts(of: load.name, in: hub, haveAnswered: haveAnswered) }
+    }
+
     /// Counts a transport event by name, such as a refused handshake or a lost connection.
     func transport(_ word: String) {
         transports.count(word)

@@ -89,7 +89,22 @@ extension Node {
             queues: Array(
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
-            orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)))
+            orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)),
+            activities: activities)
+    }
+
+    private var activities: [String: [ActivityLoad]] {
+        hubs.reduce(into: [:]) { all, hub in
+            for var load in hub.activityLoads where load.running + load.waiting + load.succeeded + load.failed > 0 {
+                load.lastError = load.lastError?.capped(bytes: ObservationLimits.errorBytes)
+                all[hub.id.rawValue, default: []].append(load)
+            }
+        }
+    }
+
+    /// Brings the gauges of activities up to date.
+    package func measureActivities() {
+        for hub in hubs { for load in hub.activityLoads { Meters.show(load, in: hub.id.rawValue) } }
     }
 
     /// The processes that are down after a failure here, or failed a moment ago, the latest first.

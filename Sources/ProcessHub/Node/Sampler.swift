@@ -67,6 +67,7 @@ extension Node {
         LoopTimer.after(.milliseconds(rest < step / 10 ? rest + step : rest)) { [weak self] in
             guard let self, !calls.isOver else { return }
             takeSample()
+            measureActivities()
             sampleFromNowOn()
         }
     }

@@ -3,21 +3,6 @@
 internal import HubCore
 internal import Synchronization
 
-/// How one type of activity fares on a node.
-package struct ActivityLoad: Hashable, Sendable {
-    package let name: String
-    package let limit: Int
-    package var running = 0
-    /// The processes that wait for a place.
-    package var waiting = 0
-    /// The attempts that have failed since the last one that answered.
-    package var failuresInARow = 0
-    package var lastError: String?
-    /// The attempts that have answered, with a value or a registered error, and those that have not.
-    package var succeeded = 0
-    package var failed = 0
-}
-
 /// Holds a hub's queues of activities and its running attempts on this node, under one lock.
 final class ActivityBoard: Sendable {
     /// A process whose record has activities.
@@ -99,8 +84,9 @@ final class ActivityBoard: Sendable {
             guard var load = state.lanes[name]?.load else { return }
             if case .failed(let why) = end {
                 (load.failed, load.failuresInARow, load.lastError) = (load.failed + 1, load.failuresInARow + 1, why)
+                load.lastFailure = Observatory.now
             } else {
-                (load.succeeded, load.failuresInARow) = (load.succeeded + 1, 0)
+                (load.succeeded, load.failuresInARow, load.lastAnswer) = (load.succeeded + 1, 0, Observatory.now)
             }
             state.lanes[name]?.load = load
         }

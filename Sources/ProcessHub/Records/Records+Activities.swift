@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import CoreMetrics
 internal import HubCore
 internal import HubWire
 internal import Logging
@@ -110,6 +111,7 @@ extension Records {
             let end = await running.end.value()
             self.calls.deadlines.cancel(timer)
             self.activities.count(end, of: name)
+            Meters.attempts(of: name.rawValue, in: self.hub.rawValue, haveAnswered: end.isFinal).increment()
             if case .failed(let why) = end { self.log(failure: why, of: attempt, holder) }
             await self.report(attempt.report(end), of: holder, record)
         }

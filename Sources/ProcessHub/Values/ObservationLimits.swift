@@ -26,6 +26,8 @@ package enum ObservationLimits {
     package static let shownFailures = 20
     /// How long a process that runs again still counts as failing.
     static let failingMilliseconds: Int64 = 60_000
+    /// How long a type of activity counts as failing after a failed attempt: longer than the usual longest pause.
+    package static let failingActivityMilliseconds: Int64 = 7_200_000
     /// The least time between two lines in the log about the unreadable states of one kind.
     static let unreadableLog: Duration = .seconds(60)
     static let errorBytes = 1_024

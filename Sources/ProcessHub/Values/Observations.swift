@@ -25,6 +25,8 @@ package struct NodeReport: Codable, Sendable {
     package var stalled: [ProcessStall]?
     /// A sentence for each kind that has stored entities, and that no member runs.
     package var orphans: [String]?
+    /// By hub, the types of activity that the node has had work for.
+    package var activities: [String: [ActivityLoad]]?
 }
 
 /// A process that has long been unable to start or to commit.
@@ -75,6 +77,24 @@ package struct ProcessLoad: Codable, Hashable, Sendable {
 
     /// Ranks processes with many calls and those with slow ones together: a millisecond weighs as much as a call.
     package var weight: Double { callsPerSecond + busy * 1_000 }
+}
+
+/// How one type of activity fares on a node.
+package struct ActivityLoad: Codable, Hashable, Sendable {
+    package let name: String
+    package let limit: Int
+    package var running = 0
+    /// The processes that wait for a place.
+    package var waiting = 0
+    /// The attempts that have failed since the last one that answered.
+    package var failuresInARow = 0
+    package var lastError: String?
+    /// The attempts that have answered, with a value or a registered error, and those that have not.
+    package var succeeded = 0
+    package var failed = 0
+    /// When an attempt has last answered, and last failed.
+    package var lastAnswer: Int64?
+    package var lastFailure: Int64?
 }
 
 /// Something that happened to a node, to a process, or to several processes in a row.

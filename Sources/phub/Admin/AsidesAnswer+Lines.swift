@@ -13,7 +13,7 @@ extension AsidesAnswer {
 
     private var letterLines: [String] {
         let rows: [[String]] = (deadLetters ?? []).map {
-            [$0.send.id, $0.sender, $0.send.to, $0.send.method, $0.hub, $0.time, $0.outcome]
+            [$0.send.id, $0.sender, $0.receiverWords, $0.send.method, $0.hub, $0.time, $0.outcome]
                 + [$0.retryWords, $0.send.lastError ?? ""]
         }
         var lines = table(["dead letter", "from", "to", "method", "hub", "given up", "outcome", "retry", "why"], rows)
@@ -28,7 +28,9 @@ extension AsidesAnswer {
 }
 
 extension ShownDeadLetter {
-    fileprivate var hasThrown: Bool { send.failures > 0 && isErased != true }
+    fileprivate var hasThrown: Bool { send.failures > 0 && isErased != true && activityKey == nil }
+
+    fileprivate var receiverWords: String { activityKey.map { "activity with the key \($0)" } ?? send.to }
 
     fileprivate var retryWords: String {
         if isErased == true { return "erased" }

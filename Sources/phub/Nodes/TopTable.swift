@@ -54,9 +54,27 @@ struct TroubleTable {
 
     var lines: [String] {
         [
-            orphans, failing, stuck, letters, loads("busiest", overview.busiest),
+            orphans, failing, stuck, letters, activities, loads("busiest", overview.busiest),
             loads("longest queues", overview.queues),
         ].flatMap(\.self)
+    }
+
+    /// An error has a line of its own, because a screen cuts long ones.
+    private var activities: [String] {
+        let loads = (overview.activities ?? []).prefix(ObservationLimits.ranked)
+        guard !loads.isEmpty else { return [] }
+        let rows = loads.map { load in
+            [load.name.escaped, load.hub.escaped]
+                + [load.running, load.limit, load.waiting, load.answered, load.failed].map { grouped(Int64($0)) }
+        }
+        let header = ["activity", "hub", "running", "limit/node", "waiting", "answered", "failed"]
+        let table = aligned([header] + rows) { $0 >= 2 }
+        let errors = loads.compactMap { load -> String? in
+            guard let error = load.lastError, let time = load.lastFailure else { return nil }
+            let line = "\(load.name) last failed \(ShownTime.distance(of: time, from: overview.time)): \(error)".escaped
+            return load.isFailing ? style.red(line) : line
+        }
+        return [""] + table.prefix(1).map(style.bold) + table.dropFirst() + errors
     }
 
     private var letters: [String] {

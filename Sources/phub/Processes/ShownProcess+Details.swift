@@ -10,7 +10,7 @@ extension ShownProcess {
         if let replicas, replicas.count > 1 {
             lines.append("replicas: " + replicas.map { "\($0.node) (\($0.role))" }.joined(separator: ", "))
         }
-        if let pendingFault { lines.append("its timers and sends are not known: \(pendingFault)") }
+        if let pendingFault { lines.append("its timers, sends and activities are not known: \(pendingFault)") }
         return (lines + (pending?.lines ?? [])).map(\.escaped)
     }
 }
@@ -28,6 +28,9 @@ extension ShownPending {
         if timerCount > timers.count { lines.append("and \(timerCount - timers.count) more timers") }
         lines += sends.map { "send to \($0.to): \($0.method)\(failed($0.failures, $0.lastError))" }
         if sendCount > sends.count { lines.append("and \(sendCount - sends.count) more sends") }
+        lines += (activities ?? []).map { "activity \($0.text)" }
+        let more = (activityCount ?? 0) - (activities?.count ?? 0)
+        if more > 0 { lines.append("and \(more) more activities") }
         return lines
     }
 }
