@@ -28,6 +28,38 @@ struct TestingYourProcessesTests {
     }
     // Doc: end
 
+    typealias Bank = ActivitiesGuide.Bank
+    typealias Charge = ActivitiesGuide.Charge
+    typealias Invoice = ActivitiesGuide.Invoice
+
+    // Doc: TestingYourProcesses.md
+    actor FakeBank: Bank {
+        var charges: [String: Int] = [:]
+
+        func charge(_ cents: Int, key: String) -> String {
+            charges[key] = cents
+            return "receipt"
+        }
+    }
+
+    @Test func anInvoiceIsChargedOnce() async throws {
+        try await withCrashAtEverySave {
+            let bank = FakeBank()
+            try await withTestCluster(nodes: 1, store: .shared) {
+                $0.processes = [Invoice.self]
+                $0.activities = [Charge.self]
+                $0.dependencies[(any Bank).self] = bank
+            } body: { cluster in
+                let invoice = cluster.hub[Invoice.self, "i-1"]
+                try await withIdempotencyKey("pay-1") { try await invoice.pay(900) }
+                try await cluster.advance(by: .seconds(60))
+                try #require(await bank.charges.count == 1)
+                try #require(await invoice.status() == .paid(receipt: "receipt"))
+            }
+        }
+    }
+    // Doc: end
+
     distributed actor Cart: Replicated {
         static var replication: CopyPace { .synchronous }
         private var items: [String] = []

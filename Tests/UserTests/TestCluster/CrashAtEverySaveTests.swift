@@ -30,7 +30,7 @@ private distributed actor Porter: Entity {
 
 @Suite("A crash at every save", .live)
 struct CrashAtEverySaveTests {
-    private struct RangTwice: Error {}
+    private struct Twice: Error {}
 
     private func ringOnce(nodes: Int = 1, store: TestStore = .shared) async throws {
         let bell = Logbook()
@@ -38,9 +38,9 @@ struct CrashAtEverySaveTests {
             ($0.processes, $0.dependencies[Logbook.self]) = ([Porter.self], bell)
         } body: { cluster in
             let porter = cluster.hub[Porter.self, "p"]
-            try await porter.ring()
+            try await withIdempotencyKey("k") { try await porter.ring() }
             #expect(try await porter.count() == 1)
-            if bell.lines.count > 1 { throw RangTwice() }
+            if bell.lines.count > 1 { throw Twice() }
         }
     }
 
@@ -50,7 +50,7 @@ struct CrashAtEverySaveTests {
         let failure = try await #require(throws: CrashFailure.self) {
             try await withCrashAtEverySave(logger: log.logger) { try await ringOnce() }
         }
-        #expect(failure.step == .before(save: 1, of: "Porter:p") && failure.error is RangTwice)
+        #expect(failure.step == .before(save: 1, of: "Porter:p") && failure.error is Twice)
         #expect(log.lines.last?.contains(#"with a crash .before(save: 1, of: "Porter:p")"#) == true)
 
         let after = CrashStep.after(save: 1, of: "Porter:p")
@@ -59,6 +59,36 @@ struct CrashAtEverySaveTests {
             try await ringOnce()
         }
         #expect(reached == [after])
+    }
+
+    /// Ignores the key, as if the activity did not pass it on.
+    private struct KeylessBank: ActivitiesGuide.Bank {
+        let charges = Logbook()
+
+        func charge(_ cents: Int, key _: String) -> String {
+            charges.add("\(cents)")
+            return "receipt"
+        }
+    }
+
+    @Test("an activity without its key charges twice after a crash before its answer is saved")
+    func chargesTwice() async throws {
+        let failure = try await #require(throws: CrashFailure.self) {
+            try await withCrashAtEverySave(logger: Logbook().logger) {
+                let bank = KeylessBank()
+                try await withTestCluster(nodes: 1, store: .shared) {
+                    ActivitiesGuide.configure(&$0, bank: bank)
+                } body: { cluster in
+                    try await withIdempotencyKey("k") {
+                        try await cluster.hub[ActivitiesGuide.Invoice.self, "i"].pay(9)
+                    }
+                    try await cluster.advance(by: .seconds(60))
+                    #expect(!bank.charges.lines.isEmpty)
+                    if bank.charges.lines == ["9", "9"] { throw Twice() }
+                }
+            }
+        }
+        #expect(failure.error is Twice && !failure.step.isAfter, "\(failure)")
     }
 
     @Test("a test that saves nothing does not pass for one that has survived crashes")
@@ -80,7 +110,7 @@ struct CrashAtEverySaveTests {
                 if store == .none { $0.redundancy = .replicated(2) }
             } body: { cluster in
                 let other = cluster.hub[Porter.self, "q"]
-                try await cluster.hub[Porter.self, "p"].pass(to: other)
+                try await withIdempotencyKey("k") { try await cluster.hub[Porter.self, "p"].pass(to: other) }
                 try await cluster.settle()
                 #expect(try await other.count() == 1, "\(String(describing: CrashStep.current))")
             }
