@@ -72,7 +72,10 @@ extension TestCluster {
         node.freeze()  // The node's own thread may not have got there yet.
         await halt([node])
         do {
+            // The test may wait for a call meanwhile, and then nobody else tells the nodes of the fault.
+            try await meet(isReplacing: true)
             try await launch(prepare(node.name))
+            try await meet(isReplacing: true)
         } catch {
             guard !state.withLock({ $0.isOver }) else { return }
             logger.error("a crashed node cannot restart", metadata: ["node": "\(node.name)", "why": "\(error)"])

@@ -35,11 +35,13 @@ extension TestCluster {
     }
 
     /// Waits until the nodes of each side agree on its members.
-    func meet() async throws {
+    ///
+    /// - Parameter isReplacing: whether the caller is the task that replaces a node which has crashed at a save.
+    func meet(isReplacing: Bool = false) async throws {
         var patience = Patience()
         while true {
             try checkRunning()
-            await untilReplaced()
+            if !isReplacing { await untilReplaced() }
             tellFaults(isLate: patience.waited > TestTiming.succession)
             guard let why = Side.all(of: live, network).firstValue({ $0.disagreement(on: self.options.hub) })
             else { return }

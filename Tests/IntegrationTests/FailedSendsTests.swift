@@ -40,7 +40,10 @@ struct FailedSendsTests {
             notes.append(note)
         }
 
-        distributed func order() async throws {
+        distributed func refuse() throws { throw Jam() }
+
+        distributed func order(from other: Desk) async throws {
+            try await send(to: other) { try await $0.refuse() }
             for activity in [Fax(), Fax()] { try await perform(activity) }
             try await perform(Telegram())
         }
@@ -106,15 +109,17 @@ struct FailedSendsTests {
         }
     }
 
-    @Test("top, lookup and why show failing activities with their error as text, and a dead letter has its key")
+    @Test(
+        "top, lookup and why show failing activities and sends with their error as text, and a dead letter has its key")
     func activities() async throws {
         try await run { cluster, hub in
-            try await hub.start(Desk.self, id: "ann").order()
+            try await hub.start(Desk.self, id: "ann").order(from: hub.start(Desk.self, id: "bob"))
             let letter = try await list(cluster) { $0.deadLetters?.count == 1 }.deadLetters?.first
             let key = try #require(letter?.activityKey)
             try await ask(until: { $0.filter { $0.nextAttempt != nil }.count == 2 }) {
                 try await hub.pending(of: "ann").activities
             }
+            try await ask(until: { $0.first?.lastError != nil }) { try await hub.pending(of: "ann").sends }
             let overview = try await cluster.client.ask(OverviewAnswer.self, .GET, ["v1", "overview"])
             #expect(
                 overview.activities?.map { "\($0.name) \($0.failed) \($0.isFailing)" } == [
@@ -122,7 +127,8 @@ struct FailedSendsTests {
                 ])
             for (command, words) in [
                 (["top"], "Fax last failed"), (["lookup", "ann"], "is tried again in 50 min, after 1 attempt"),
-                (["why", "ann"], "It has 2 activities"), (["set-aside"], "activity with the key \(key)"),
+                (["why", "ann"], "It has 2 activities"), (["why", "ann"], "of refuse() to bob is stuck"),
+                (["set-aside"], "activity with the key \(key)"),
             ] {
                 let text = try await cluster.phub(command).output
                 #expect(text.contains(words) && text.contains("[2J jam") && !text.contains("\u{1B}"), "\(text)")
@@ -147,9 +153,6 @@ struct FailedSendsTests {
             let bob = try await hub.start(Desk.self, id: "bob")
             try await bob.jam(true)
             try await hub.start(Desk.self, id: "ann").post(["long", "next"], to: bob)
-            try await ask(until: { $0.contains("of take(_:) to bob is stuck") }) {
-                try await cluster.phub("why", "ann").output
-            }
             try await hub.stop("ann")
             let answer = try await list(cluster) { $0.stuckSends?.count == 1 }
             #expect(answer.lines.last?.contains("ann (stopped)") == true, "\(answer.lines)")
