@@ -37,12 +37,12 @@
                 for (key, stops) in ["a": [1], "b": [1, 2], "c": [1], "long": Array(0..<1_001)] {
                     try await cluster.hub[OldParcel.self, key].put(Parcel(city: "Oslo", stops: stops))
                 }
-            }
-            try database.execute(
-                "update process_hub_records set value = 'x' where child = 'Parcel:c' and part = 'state'")
-            try await withTestCluster(nodes: 1) { [address = database.address] in
-                ($0.processes, $0.store) = ([NewParcel.self], .postgres(address))
-            } body: { cluster in
+                try await cluster.restartAll()
+                try database.execute(
+                    "update process_hub_records set value = 'x' where (part, child) = ('state', 'Parcel:c')")
+                try await cluster.deploy { [address = database.address] in
+                    ($0.processes, $0.store) = ([NewParcel.self], .postgres(address))
+                }
                 let query = cluster.hub.query(NewParcel.self).where(\.stops, contains: 1)
                 #expect(await failure { try await query.keys() }.contains("Parcel:c cannot be read"))
                 let filled = "select key from process_hub_entities where fields ? 'stops' order by key"

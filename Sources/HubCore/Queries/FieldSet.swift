@@ -2,16 +2,16 @@
 
 /// A declared field, without the way to its value.
 package struct FieldShape: Sendable {
-    package enum Scalar: String, Sendable { case text, integer, number, bool, date, uuid }
+    package enum ValueType: String, Sendable { case text, integer, number, bool, date, uuid }
 
     package var name = ""
-    package var scalar: Scalar
+    package var scalar: ValueType
     package var isOptional = false
     package var isList = false
     /// The name of the field in whose order each of its values is indexed too.
     package var sortedBy: String?
 
-    package init(_ scalar: Scalar) { self.scalar = scalar }
+    package init(_ scalar: ValueType) { self.scalar = scalar }
 
     package var hasOrder: Bool { !isOptional && !isList }
 }

@@ -85,13 +85,17 @@ extension FieldValue {
         case .text(let text):
             bytes.append(UInt8(ascii: "\""))
             for byte in text.cut(toBytes: Limits.fieldText.stored).utf8 {
+                if byte == 0 {
+                    // PostgreSQL's JSON has no NUL.
+                    bytes += "\u{FFFD}".utf8
+                    continue
+                }
                 guard byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") else {
                     bytes.append(byte)
                     continue
                 }
                 bytes += "\\u".utf8
-                // PostgreSQL's JSON has no NUL.
-                bytes.append(hex: byte == 0 ? 0xFFFD : UInt64(byte), digits: 4)
+                bytes.append(hex: UInt64(byte), digits: 4)
             }
             bytes.append(UInt8(ascii: "\""))
         case .list(let elements):

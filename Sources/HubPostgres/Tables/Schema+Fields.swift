@@ -35,11 +35,14 @@ extension Schema {
 
     private static func entry(of row: String) -> String { "convert_to(_item || ' ', 'UTF8') || \(row).child" }
 
-    /// Only `process_hub_save` turns `flip`. Any other change of a state, as by an earlier release, clears its fields.
+    /// Only a save with fields and a fill turn `flip`. Any other change of a state, as by an earlier release, clears its fields.
     private static let triggers = """
         create or replace function process_hub_index()
-        returns trigger language plpgsql set search_path from current set enable_seqscan = off as $$
-        declare _old text[] := '{}'; _new text[] := '{}'; _item text;
+        returns trigger language plpgsql
+        set search_path from current set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$
+        declare
+            _old text[] := '{}'; _new text[] := '{}'; _item text;
+            _scope bigint := process_hub_lock(coalesce(old.cluster, new.cluster), coalesce(old.hub, new.hub));
         begin
             if tg_op = 'TRUNCATE' then
                 truncate process_hub_entries;
@@ -55,18 +58,16 @@ extension Schema {
             end if;
             foreach _item in array _old loop
                 continue when _item = any (_new);
-                delete from process_hub_entries
-                where scope = process_hub_lock(old.cluster, old.hub) and entry = \(entry(of: "old"));
+                delete from process_hub_entries where scope = _scope and entry = \(entry(of: "old"));
             end loop;
             foreach _item in array _new loop
                 continue when _item = any (_old);
-                insert into process_hub_entries values (process_hub_lock(new.cluster, new.hub), \(entry(of: "new")))
-                on conflict do nothing;
+                insert into process_hub_entries values (_scope, \(entry(of: "new"))) on conflict do nothing;
             end loop;
             return new;
         end $$;
-        create trigger process_hub_changed before update of value, entries on process_hub_records for each row
-        when (case when new.flip = old.flip then old.layout <> '' else new.entries <> old.entries end)
+        create trigger process_hub_changed before update of cluster, hub, child, value, entries on process_hub_records
+        for each row when (case when new.flip = old.flip then old.layout <> '' else new.entries <> old.entries end)
         execute function process_hub_index();
         create trigger process_hub_added after insert on process_hub_records for each row
         when (new.entries <> '') execute function process_hub_index();

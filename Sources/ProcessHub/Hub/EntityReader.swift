@@ -7,6 +7,8 @@ internal import Synchronization
 
 /// Decodes the stored states of one kind as a wake would, without an instance.
 struct EntityReader<E: Entity>: Sendable {
+    typealias Contents = (state: E.State, values: [FieldValue])
+
     let runtime: HubRuntime
     let table: FieldTable<E.State>
     private let plan: KindPlan
@@ -23,14 +25,18 @@ struct EntityReader<E: Entity>: Sendable {
     /// - Parameter records: what the stores have of the entity.
     /// - Returns: `nil` if queries leave it out: it has never changed, has asked to stop, or is no entity of this kind.
     /// - Throws: ``HubError`` that names it, if its state cannot be read.
-    func state(of id: ChildID, in records: [StoredState]) async throws(HubError) -> E.State? {
+    func contents(of id: ChildID, in records: [StoredState]) async throws(HubError) -> Contents? {
         do {
             let copies = StoredCopies(records)
             if copies.isUnreadable { throw HubStorage.Fault(description: "it is damaged, or of a later release") }
             guard let copy = copies.winner, copy.hasState, !copy.state.isBlank,
                 (copy.child ?? runtime.child(id))?.kind ?? plan.kind == plan.kind
             else { return nil }
-            return try await state(copy.state, of: id)
+            // A migration or a computed field that traps would otherwise end every node that fills in fields.
+            let ban = runtime.calls.bans.ban(of: ProcessID(hub: runtime.id, child: id), plan.kind)
+            if let ban, ban.last.site == .querying { throw HubError(ban, "\(id)", outcome: .notExecuted) }
+            let code = ProcessCode(.querying, of: id, plan.kind, owner: runtime.handler.owner, on: runtime.instances)
+            return try await code.run { try await state(copy.state, of: id).map { ($0, table.values(of: $0)) } }
         } catch {
             let why = "the state of \(id) cannot be read: \((error as? HubError)?.message ?? "\(error)")"
             throw HubError(.undecodableResult, why.capped(bytes: Limits.shownBytes), outcome: .notExecuted)

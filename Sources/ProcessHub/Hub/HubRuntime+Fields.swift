@@ -44,20 +44,21 @@ extension HubRuntime {
         var stuck: [ProcessKind: (gaps: Int, until: Instant)] = [:]
         while (try? await whenInformed()) != nil, !Task.isCancelled {
             let gapsMet = Latch()
+            var counting = Duration.zero
             state.withLock { $0.gapsMet = gapsMet }
             for type in types {
+                let began = ContinuousClock.now
                 guard let fields = calls.kinds.plan(of: type)?.entity?.fields,
                     let gaps = try? await index.countGaps(in: fields, of: id)
                 else { continue }
+                counting += .now - began
                 show(gaps: gaps, of: fields.kind)
                 if let old = stuck[fields.kind], old.gaps == gaps, Clock.elapsed() < old.until { continue }
                 guard gaps > 0, let left = try? await fill(gaps, of: type, in: index) else { continue }
                 stuck[fields.kind] = (left, Clock.elapsed().advanced(by: Limits.indexCheck.retry))
             }
-            // Counting many gaps is work, so a flood of queries must not repeat it at once.
-            let isLong = state.withLock { $0.gaps.values.contains { $0 > Limits.scannedEntities } }
-            try? await Task.sleep(for: isLong ? Limits.backfill.report : Limits.backfill.pause)
-            if isLong { continue }
+            // Counting is work if the gaps are many or have no index, so a flood of queries must not repeat it at once.
+            try? await Task.sleep(for: max(Limits.backfill.pause, counting * 10))
             _ = await calls.deadlines.within(Limits.indexCheck.pause) { await gapsMet.waitUnlessCancelled() }
         }
     }
@@ -100,13 +101,13 @@ extension HubRuntime {
     private func rows<E>(of children: [ChildID], _ reader: EntityReader<E>, unreadable: (HubError) -> Void) async throws
         -> [StoredRecord]
     {
-        let (storage, table) = (try ownStorage, reader.table)
+        let (storage, fields) = (try ownStorage, reader.table.set)
         var rows: [StoredRecord] = []
         for stored in try await storage.storedStates(of: children) {
             var row = StoredRecord(key: storage.key(.state(stored.child)), version: stored.version, value: [])
             do throws(HubError) {
-                let state = try await reader.state(of: stored.child, in: [stored])
-                row.fields = state.map { table.set.row(of: table.values(of: $0)) } ?? table.set.leftOut
+                let contents = try await reader.contents(of: stored.child, in: [stored])
+                row.fields = contents.map { fields.row(of: $0.values) } ?? fields.leftOut
                 rows.append(row)
             } catch {
                 unreadable(error)

@@ -10,10 +10,6 @@ internal import HubCore
 
 /// A part of an entity's state that queries can compare and sort by.
 ///
-/// ```swift
-/// static var fields: [Field<State>] { [Field("user", \.user, sortedBy: "total"), Field("total", \.total)] }
-/// ```
-///
 /// See <doc:Queries>.
 public struct Field<State>: @unchecked Sendable {  // A key path does not change.
     let name: String

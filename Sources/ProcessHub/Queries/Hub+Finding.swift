@@ -45,10 +45,9 @@ extension Hub {
         let reader = try EntityReader(type, in: runtime)
         let result = try await QueryRun(terms, reader, wantsStates: withStates, allowsGaps: true)
             .result(within: Limits.queryDeadline)
-        let items = result.items.map { key, state in
+        let items = result.items.map { key, contents in
             ListedEntity(
-                id: ChildID(entity: key, of: reader.table.set.kind),
-                contents: state.map { ($0, reader.table.values(of: $0)) })
+                id: ChildID(entity: key, of: reader.table.set.kind), contents: contents.map { ($0.state, $0.values) })
         }
         let page = QueryPage(items: items, next: result.next.map(QueryCursor.init), unreadable: result.unreadable)
         return (page, result.count)

@@ -5,10 +5,6 @@ internal import HubCore
 extension Hub {
     /// A query for the entities of a kind, awake or asleep. It wakes none.
     ///
-    /// ```swift
-    /// let page = try await hub.query(Order.self).where(\.user == "ada").sorted(by: \.total, .descending).states()
-    /// ```
-    ///
     /// See <doc:Queries>.
     public func query<E: Entity>(_ type: E.Type) -> Query<E> { Query(runtime: runtime) }
 }
@@ -92,7 +88,8 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     {
         let result = try await run(limit: limit, after: cursor, wantsStates: wantsStates)
         return QueryPage(
-            items: result.items.compactMap(item), next: result.next.map(QueryCursor.init), unreadable: result.unreadable
+            items: result.items.compactMap { item($0, $1?.state) }, next: result.next.map(QueryCursor.init),
+            unreadable: result.unreadable
         )
     }
 

@@ -7,21 +7,23 @@ internal import Synchronization
 
 /// Gives one query's machine what it needs: from the store's index, or else all states of the kind.
 struct QueryRun<E: Entity>: Sendable {
-    enum Payload: Sendable {
-        case state(E.State)
+    typealias Contents = EntityReader<E>.Contents
+
+    enum FoundState: Sendable {
+        case state(Contents)
         /// The value of its record, as an index has returned it; empty if it has yet to be read.
         case stored([UInt8])
     }
 
     struct Result: Sendable {
-        var items: [(key: String, state: E.State?)] = []
+        var items: [(key: String, contents: Contents?)] = []
         var next: String?
         var count = 0
         var unreadable = 0
     }
 
     private let reader: EntityReader<E>
-    private var machine: QueryMachine<Payload>
+    private var machine: QueryMachine<FoundState>
     private let wantsStates: Bool
     private let allowsGaps: Bool
     private var result = Result()
@@ -74,27 +76,27 @@ struct QueryRun<E: Entity>: Sendable {
         }
         let page = machine.page
         (result.next, result.count) = (page.next, machine.count)
-        let ids = page.matches.map { QueryMachine<Payload>.child(at: $0.place) }
+        let ids = page.matches.map { QueryMachine<FoundState>.child(at: $0.place) }
         let unread = zip(ids, page.matches).filter { if case .stored([]) = $1.payload { wantsStates } else { false } }
         let records = unread.isEmpty ? [] : try await runtime.ownStorage.storedStates(of: unread.map(\.0))
         let late = Dictionary(grouping: records, by: \.child)
         for (id, match) in zip(ids, page.matches) {
-            var state: E.State?
-            if case .state(let known) = match.payload { state = known }
+            var contents: Contents?
+            if case .state(let known) = match.payload { contents = known }
             if wantsStates, case .stored(let value) = match.payload {
                 let own = value.isEmpty ? late[id] ?? [] : [StoredState(child: id, version: [], value: value)]
-                state = try await self.state(of: id, in: own)
+                contents = try await self.contents(of: id, in: own)
                 // It may have changed since the search.
-                guard let state, machine.accepts(reader.table.values(of: state)) else { continue }
+                guard let contents, machine.accepts(contents.values) else { continue }
             }
-            result.items.append((id.entityName?.key ?? "", state))
+            result.items.append((id.entityName?.key ?? "", contents))
         }
         return result
     }
 
-    private mutating func state(of id: ChildID, in records: [StoredState]) async throws(HubError) -> E.State? {
+    private mutating func contents(of id: ChildID, in records: [StoredState]) async throws(HubError) -> Contents? {
         do {
-            return try await reader.state(of: id, in: records)
+            return try await reader.contents(of: id, in: records)
         } catch {
             guard allowsGaps else { throw failure(error.code, "\(error.message); allowingGaps() leaves it out") }
             result.unreadable += 1
@@ -106,8 +108,8 @@ struct QueryRun<E: Entity>: Sendable {
     @discardableResult
     private mutating func read(_ id: ChildID, in records: [StoredState]) async throws -> Bool {
         try Task.checkCancellation()
-        guard let state = try await state(of: id, in: records) else { return false }
-        machine.read(id, reader.table.values(of: state), wantsStates ? .state(state) : .stored([]))
+        guard let contents = try await contents(of: id, in: records) else { return false }
+        machine.read(id, contents.values, wantsStates ? .state(contents) : .stored([]))
         return true
     }
 }

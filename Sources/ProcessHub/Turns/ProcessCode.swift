@@ -40,6 +40,7 @@ extension TrapSite {
     static let takingState = TrapSite(.saving, "prepareHandoverState()")
     static let givingState = TrapSite(.starting, "alterHandoverState(_:)")
     static let merging = TrapSite(.saving, "resolveConflict(mine:theirs:)")
+    static let querying = TrapSite(.starting, "its migration, journal or fields")
     static let termination = TrapSite(.ending, "terminate(_:)")
 
     init(turnOf method: MethodPlan?) { self.init(.serving, method?.name.rawValue ?? "withLocal(_:)") }

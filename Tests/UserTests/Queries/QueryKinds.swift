@@ -26,7 +26,7 @@ struct Sample: Codable, Equatable, Sendable {
         "'; drop table process_hub_records; --", "\"", "%", String(repeating: "x", count: 250),
     ]
     static let totals = [.min, -1, 0, 1, 2, 255, 256, 1 << 53 + 1, .max]
-    static let ratios = [-1e300, -1.5, -0.0, 0, 5e-324, 0.1, 1, 1e300]
+    static let ratios: [Double] = [-1e300, -1.5, -0.0, 0, .leastNonzeroMagnitude, 0.1, 1, 1e300]
     static let dates = [.distantPast, Date(timeIntervalSinceReferenceDate: 0.1), Date(timeIntervalSince1970: 0)]
     static let serials: [UInt64] = [0, 7, 1 << 63, .max]
 }

@@ -6,6 +6,7 @@ import HubClient
 public enum Auctions {
     public static let bid = Command<Int, Standing, Refused>("auction.bid")
     public static let look = Read<Standing>("auction.look")
+    public static let open = Read<[String]>("auction.open")
     public static let standing = Live<Standing, Standing>("auction.standing")
 }
 

@@ -10,6 +10,9 @@ distributed actor Auction: Entity, Publishing {
     typealias Event = Standing
 
     static var errors: [any (Error & Codable & Sendable).Type] { [Refused.self] }
+    static var fields: [Field<Standing>] {
+        [Field("isClosed", \.isClosed, sortedBy: "price"), Field("price", \.price)]
+    }
     static var idle: Duration? { .seconds(2) }
     static var expiry: Duration? { .seconds(30 * 86_400) }
     static let patience = Duration.seconds(ProcessInfo.processInfo.environment["PATIENCE"].flatMap { Int($0) } ?? 10)

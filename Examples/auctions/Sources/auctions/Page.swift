@@ -20,12 +20,13 @@ let page = """
       <input name="price" aria-label="Price" type="number" min="1" autofocus required>
       <button>Bid</button> <output></output>
     </form>
+    <nav hidden>Open lots: <span></span></nav>
     <script type="module">
       import { connect } from "/hub/v1/client.js";
 
       const [title, status, list, form, output] =
         ["h1", "[role=status]", "ul", "form", "output"].map((name) => document.querySelector(name));
-      const lot = title.textContent = location.hash.slice(1) || "lamp";
+      const lot = title.textContent = decodeURIComponent(location.hash.slice(1)) || "lamp";
       const signIn = (user) => connect("/hub", { user, token: () => `${Date.now() / 1000 + 5}:${encodeURIComponent(user)}` });
 
       function draw({ price, leader, isClosed }) {
@@ -33,7 +34,14 @@ let page = """
         if (list.lastChild?.textContent !== textContent) list.append(Object.assign(document.createElement("li"), { textContent }));
         form.hidden = isClosed;
       }
-      signIn(`guest-${Math.random()}`).follow("auction.standing", lot, {
+      const guest = signIn(`guest-${Math.random()}`);
+      guest.read("auction.open", "all").then((lots) => {
+        const links = lots.map((textContent) => Object.assign(document.createElement("a"), { textContent, href: `#${encodeURIComponent(textContent)}` }));
+        document.querySelector("nav span").append(...links.flatMap((link) => [link, " "]));
+        document.querySelector("nav").hidden = lots.length === 0;
+      }, () => {});
+      onhashchange = () => location.reload();
+      guest.follow("auction.standing", lot, {
         snapshot: draw, event: draw, status: (failure) => { status.hidden = !failure; },
       });
 

@@ -30,6 +30,9 @@ let gateway = Gateway(hub, on: router) { request, _ in Bidder(authorization: req
 let lots = gateway[Auction.self]
 try lots.expose(Auctions.bid, allow: { user, _ in !user.id.hasPrefix("guest") }) { try await $0.bid($1, by: $2.id) }
 try lots.expose(Auctions.look, allow: { _, _ in true }) { try await $0.look() }
+try lots.expose(Auctions.open, allow: { _, _ in true }) { [hub] _ in
+    try await hub.query(Auction.self).where(\.isClosed == false).sorted(by: \.price, .descending).limit(20).keys().items
+}
 try lots.expose(Auctions.standing, allow: { _, _ in true }) { try await $0.look() }
 
 let address = BindAddress.hostname("127.0.0.1", port: port + 1_000)
