@@ -7,7 +7,19 @@
 /** @typedef {{ error?: Fault, result?: unknown }} Reply */
 /** @typedef {{ name: string, id: string, input: unknown, user?: string, key?: string, born?: number }} Call */
 /** @typedef {{ text: string | null | undefined, isRejected?: boolean }} Token */
-/** @typedef {{ name: string, id: string, after?: string, failure?: string | null, on: Handlers<any, any> }} Feed */
+/** @typedef {{ name: string, id: string, after?: string }} Wanted */
+/** @typedef {Wanted & { failure?: string | null, on: Handlers<any, any> }} Feed */
+
+/**
+ * What a member of a party tells the others.
+ * @typedef {object} Note
+ * @property {"claim" | "join" | "event" | "beat" | "leave"} sort
+ * @property {string} [from]
+ * @property {string} [to] Without it, the note is for all.
+ * @property {Wanted[]} [follow]
+ * @property {[string, any]} [event]
+ * @property {string | null} [failure]
+ */
 
 /**
  * @typedef {object} Options
@@ -16,6 +28,8 @@
  * @property {string} [user] The id that the server gives this user. A token or cookie of anybody else is rejected.
  *     Without it, a retry after another user has signed in runs again, as theirs.
  * @property {typeof fetch} [fetch] Makes the requests, for instance with credentials for another origin.
+ * @property {boolean} [share] Whether tabs with the same URL, user and token share their streams. They do by default,
+ *     unless there is a `fetch`, which may add credentials of its own.
  */
 
 /**
@@ -32,7 +46,7 @@
  * @property {(failure: string | null) => void} [status] Gets the code of what keeps events away, or null once live.
  */
 
-const limits = { attempt: 15e3, silence: 30e3, clock: 600e3, gather: 20, feeds: 64, line: (8 << 20) + 7 };
+const limits = { attempt: 15e3, silence: 30e3, clock: 600e3, gather: 20, party: 50, feeds: 64, line: (8 << 20) + 7 };
 const unsent = { error: { code: "unreachable", outcome: "notExecuted", retry: true } };
 const lost = { error: { code: "unreachable", outcome: "unknown", retry: true } };
 const unauthorized = { error: { code: "unauthorized", outcome: "notExecuted", retry: false } };
@@ -81,7 +95,7 @@ export function connect(url, options = {}) {
         follow(name, id, on) {
             const stream = streams.find(({ feeds }) => feeds.length < limits.feeds) || new Stream(connection);
             if (!streams.includes(stream)) streams.push(stream);
-            const feed = { name, id: String(id), on };
+            const feed = { name: String(name), id: String(id), on };
             stream.carry([...stream.feeds, feed]);
             return () => stream.carry(stream.feeds.filter((other) => other !== feed));
         },
@@ -134,6 +148,21 @@ class Connection {
             return this.current;
         }).finally(() => { this.renewal = null; });
         return this.renewal;
+    }
+
+    /**
+     * Reaches the tabs that the gateway cannot tell from this one. A page cannot list channels, so it must have the
+     * token to join.
+     * @param {Token} token
+     */
+    channel(token) {
+        const name = ["process-hub 1", new URL(this.url, document.baseURI).href, this.options.user, token.text];
+        return new BroadcastChannel(JSON.stringify(name));
+    }
+
+    get isShared() {
+        const { share = !this.options.fetch } = this.options;
+        return share && typeof document !== "undefined" && typeof BroadcastChannel !== "undefined";
     }
 
     /** @param {string} path @param {object | undefined} body @param {Token} token @param {AbortSignal} signal */
@@ -203,7 +232,7 @@ class Connection {
     }
 }
 
-/** Carries feeds over one request, and reopens it for as long as it has any. */
+/** Keeps feeds supplied for as long as it has any. */
 class Stream {
     /** @param {Connection} connection */
     constructor(connection) {
@@ -238,19 +267,163 @@ class Stream {
      * @returns {Promise<string | null>} The code of a failure, or null if the stream has ended in good order.
      */
     async read(signal, heard) {
+        const running = this.running.signal;
         const token = await this.connection.token();
-        const follow = this.feeds.map(({ name, id, after }) => ({ name, id, after }));
-        const response = await this.connection.send("stream", { follow, stream: this.name }, token, signal);
+        return new Promise((resolve) => {
+            if (signal.aborted) return resolve(null);
+            const party = new Party(this, token, heard, resolve);
+            signal.addEventListener("abort", () => party.leave(running.aborted ? null : "unreachable"));
+        });
+    }
+
+    /** @returns {Wanted[]} */
+    get wanted() {
+        return this.feeds.map(({ name, id, after }) => ({ name, id, after }));
+    }
+
+    /** @param {string} name @param {any} data @returns {boolean} False if it must begin again for a snapshot. */
+    take(name, data) {
+        const feed = this.feeds[data.index];
+        if (!feed) return true;
+        if (!take(feed, name, data)) return false;
+        this.failures = 0;
+        return true;
+    }
+}
+
+/**
+ * One attempt of a stream. A browser opens only six HTTP/1.1 connections to a server, so the attempts of all tabs form
+ * a party. Each claims to be its host, and joins any older one that does. The host reads the feeds of all members.
+ * When it leaves, so do they, and their streams begin again from their own cursors.
+ */
+class Party {
+    /**
+     * @param {Stream} stream @param {Token} token @param {() => void} heard
+     * @param {(failure: string | null) => void} end
+     */
+    constructor(stream, token, heard, end) {
+        this.stream = stream;
+        this.token = token;
+        this.heard = heard;
+        this.end = end;
+        this.id = `${Date.now()}-${randomName()}`;
+        this.host = this.id;
+        /** While it is the host: the feeds of each member, with the cursors that were passed on. */
+        this.members = new Map([[this.id, stream.wanted]]);
+        this.reading = new AbortController();
+        this.life = new AbortController();
+        this.isGathering = false;
+        /** @type {BroadcastChannel | null} */
+        this.channel = null;
+        if (!stream.connection.isShared) this.reopen();
+        else if (!navigator.locks) this.begin();
+        else navigator.locks.request(this.id, () => this.begin()).catch(() => this.begin());
+    }
+
+    /** @returns {Promise<unknown> | undefined} Ends when it has left. Until then it holds the lock of its id. */
+    begin() {
+        const { signal } = this.life;
+        if (signal.aborted) return;
+        this.gather();
+        this.channel = this.stream.connection.channel(this.token);
+        this.channel.onmessage = ({ data }) => this.hear(data);
+        addEventListener("pagehide", () => this.leave(null), { signal });
+        document.addEventListener("freeze", () => this.leave(null), { signal });
+        this.post({ sort: "claim" });
+        return new Promise((resolve) => signal.addEventListener("abort", resolve));
+    }
+
+    /** @param {string | null} failure */
+    leave(failure) {
+        if (this.life.signal.aborted) return;
+        this.post({ sort: "leave", failure });
+        if (this.channel) this.channel.close();
+        this.reading.abort();
+        this.life.abort();
+        this.end(failure);
+    }
+
+    /** @param {Note} note */
+    post(note) {
+        if (this.channel && !this.life.signal.aborted) this.channel.postMessage({ ...note, from: this.id });
+    }
+
+    /** @param {Note} note */
+    hear({ sort, from = "", to = this.id, follow = [], event, failure = null }) {
+        if (to !== this.id || this.life.signal.aborted) return;
+        if (sort === "claim" && from < this.host) {
+            this.host = from;
+            this.reading.abort();
+            this.post({ sort: "join", to: from, follow: this.stream.wanted });
+            this.watch(from);
+        } else if (this.host === this.id) {
+            if (sort === "claim") this.post({ sort: "claim" });
+            if (sort === "leave" && this.members.delete(from)) this.gather();
+            if (sort !== "join") return;
+            this.members.set(from, follow);
+            this.watch(from);
+            this.gather();
+        } else if (from === this.host) {
+            this.heard();
+            if (failure === "unauthorized") this.token.isRejected = true;
+            if (sort === "leave" || (event && !this.stream.take(...event))) this.leave(failure);
+        }
+    }
+
+    /**
+     * A tab that crashes says nothing, but loses its lock. Pages without TLS have no locks, and wait for the silence.
+     * @param {string} from
+     */
+    watch(from) {
+        if (!navigator.locks) return;
+        navigator.locks.request(from, { mode: "shared", signal: this.life.signal }, () => {
+            this.hear({ sort: "leave", from });
+        }).catch(() => {});
+    }
+
+    /** Lets members that come together cost one request. */
+    async gather() {
+        if (this.isGathering) return;
+        this.isGathering = true;
+        if (await sleep(limits.party, this.life.signal) && this.host === this.id) this.reopen();
+        this.isGathering = false;
+    }
+
+    reopen() {
+        this.reading.abort();
+        this.reading = new AbortController();
+        const { signal } = this.reading;
+        const all = [...this.members].flatMap(([to, feeds]) => feeds.map((feed, index) => ({ to, feed, index })));
+        for (let first = 0; first < all.length; first += limits.feeds) {
+            this.read(all.slice(first, first + limits.feeds), `${this.stream.name}.${first}`, signal)
+                .catch(() => "unreachable")
+                .then((failure) => signal.aborted || this.leave(failure));
+        }
+    }
+
+    /**
+     * @param {{ to: string, feed: Wanted, index: number }[]} places @param {string} stream @param {AbortSignal} signal
+     * @returns {Promise<string | null>} The code of a failure, or null if the stream has ended in good order.
+     */
+    async read(places, stream, signal) {
+        const follow = places.map(({ feed }) => feed);
+        const response = await this.stream.connection.send("stream", { follow, stream }, this.token, signal);
         if (response.status !== 200 || !response.body) return ((await reply(response)).error || lost.error).code;
+        const heard = () => {
+            if (signal.aborted) return;
+            this.heard();
+            this.post({ sort: "beat" });
+        };
         for await (const [name, data] of messages(response.body, heard)) {
             // Once the feeds have changed, their cursors belong to the next stream.
             if (signal.aborted) return null;
-            const feed = this.feeds[data.index];
-            if (!feed) continue;
-            if (!take(feed, name, data)) return null;
-            this.failures = 0;
+            if (!places[data.index]) continue;
+            const { to, feed, index } = places[data.index];
+            if (["snapshot", "event", "end"].includes(name)) feed.after = data.cursor;
+            if (to !== this.id) this.post({ sort: "event", to, event: [name, { ...data, index }] });
+            else if (!this.stream.take(name, { ...data, index })) return null;
         }
-        return this.failures === 0 ? null : "unreachable";
+        return this.stream.failures === 0 ? null : "unreachable";
     }
 }
 

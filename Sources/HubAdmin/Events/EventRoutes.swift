@@ -2,6 +2,7 @@
 
 internal import Foundation
 internal import HTTPTypes
+internal import HubHTTP
 internal import Hummingbird
 internal import HummingbirdCore
 internal import NIOCore
@@ -33,7 +34,7 @@ final class EventRoutes: Sendable {
             }
             try await writer.finish(nil)
         }
-        return Response(status: .ok, headers: [.contentType: "text/event-stream"], body: answer)
+        return Response(status: .ok, headers: .eventStream, body: answer)
     }
 
     /// Event lines, interleaved with heartbeats.

@@ -2,6 +2,7 @@
 
 internal import Foundation
 internal import HTTPTypes
+internal import HubHTTP
 internal import Hummingbird
 internal import HummingbirdCore
 internal import NIOCore
@@ -44,7 +45,7 @@ final class SubscriptionRoutes: Sendable {
             }
             try await writer.finish(nil)
         }
-        return Response(status: .ok, headers: [.contentType: "text/event-stream"], body: answer)
+        return Response(status: .ok, headers: .eventStream, body: answer)
     }
 
     /// The header wins, because a client that reconnects sends it with the URL that it began with.
