@@ -74,6 +74,16 @@ export class Browser {
 
     send(method, params) { return this.#send(method, params, this.session); }
 
+    /** Opens another tab, which hides the others. It has `send`, `run`, `until`, `type`, `press` and `close`. */
+    async tab(url) {
+        const { targetId } = await this.#send("Target.createTarget", { url });
+        const { sessionId } = await this.#send("Target.attachToTarget", { targetId, flatten: true });
+        const { run, until, type, press } = this;
+        const send = (method, params) => this.#send(method, params, sessionId);
+        await send("Runtime.enable");
+        return { send, run, until, type, press, close: () => this.#send("Target.closeTarget", { targetId }) };
+    }
+
     async goto(url) {
         await this.send("Page.navigate", { url: "about:blank" });
         await this.send("Page.navigate", { url });

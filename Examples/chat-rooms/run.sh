@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # A chat through two gateways, while the three nodes that run its rooms are replaced one after the other. Each client has to
-# get every message, in order and once, over the connection that it began with. Each gateway serves a page at /.
+# get every message, in order and once, over the connection that it began with, and see who is online.
+# Each gateway serves a page at /.
 set -euo pipefail
 cd "$(dirname "$0")"
 swift build "$@"
@@ -12,16 +13,26 @@ SECONDS=0
 pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/*; exit 1; }; sleep 0.2; }
 
 start() { "$program" "$1" >>"$logs/$1" 2>&1 & echo $! >"$logs/$1.pid"; }
-east=http://127.0.0.1:8971/rooms/lobby west=http://127.0.0.1:8972/rooms/lobby
-# Prints the number of the message.
-say() { curl -sS --fail --max-time 10 --data "$2" "$1?author=ada"; }
+east=http://127.0.0.1:8971/hub/v1 west=http://127.0.0.1:8972/hub/v1
+json='Content-Type: application/json'
+say() {
+    local born=$(date +%s)000
+    curl -sS --fail --max-time 10 -H "$json" -H "Authorization: Bearer ada" "$1/call" \
+        --data '{"name":"room.post","id":"lobby","input":"'"$2"'","key":"'$RANDOM$RANDOM$RANDOM'","born":'$born'}' |
+        grep -o '[0-9][0-9]*' # The number of the message.
+}
+follow() {
+    curl -sSN -H "$json" -H "Authorization: Bearer $2" --data '{"follow":[{"name":"room.scene","id":"lobby"}]}' \
+        "$1/stream" >"$logs/$2" &
+    echo $! >"$logs/$2.pid"
+}
 
 for name in a b c east west; do start $name; done
 for gateway in $east $west; do
     until say $gateway hello >/dev/null 2>&1; do pause; done
 done
-curl -sSN $east >"$logs/ann" & echo $! >"$logs/ann.pid"
-curl -sSN $west >"$logs/bob" & echo $! >"$logs/bob.pid"
+follow $east ann
+follow $west bob
 
 deploy() {
     for name in a b c; do
@@ -37,6 +48,7 @@ deploy() {
 talk() {
     until [ -e "$logs/done" ]; do
         say $east "from the east" && say $west "from the west" || exit 1
+        sleep 0.1 # A user may make 20 requests a second.
     done
 }
 talk >"$logs/numbers" & talking=$!
@@ -54,3 +66,9 @@ for client in ann bob; do
     diff <(numbers $client) <(seq "$count") >/dev/null
     echo "$client got all of $count messages"
 done
+
+online() { grep -o '"online":[^]]*]' "$logs/ann" | tail -n 1; }
+[ "$(online)" = '"online":["ann","bob"]' ]
+kill "$(<"$logs/bob.pid")"
+until [ "$(online)" = '"online":["ann"]' ]; do pause; done
+echo "ann saw bob leave"

@@ -117,7 +117,8 @@ extension Gateway.Processes {
 
     /// Lets clients follow a process. Whoever `allow` admits can read every event that the process still keeps.
     ///
-    /// `snapshot` makes one call to the process. It does not run for a client that resumes.
+    /// `snapshot` makes one call to the process. It does not run for a client that resumes. If the kind is
+    /// `PresenceTracking`, whoever follows is present.
     ///
     /// - Parameters:
     ///   - live: the declaration that clients share.
@@ -128,10 +129,23 @@ extension Gateway.Processes {
         _ live: Live<Value, Kind.Event>, allow: @escaping Rule,
         snapshot: @escaping @Sendable (Kind) async throws -> Value
     ) throws(HubError) where Kind: Publishing {
+        let tracksPresence = Kind.self is any PresenceTracking.Type
         try add(
             live.name,
             .live { feed, caller in
-                let process = try await reach(feed.id, for: caller, allow)
+                let process: Kind
+                do {
+                    process = try await reach(feed.id, for: caller, allow)
+                } catch {
+                    if let seat = feed.seat.take() { gateway.attendance.leave(seat, isClosed: true) }
+                    throw error
+                }
+                if tracksPresence, feed.seat == nil, let entity = process as? any PresenceTracking {
+                    feed.seat = gateway.attendance.seat(caller.user.id.description, at: entity) {
+                        _ = gateway.report(GatewayFault(calling: $0), of: live.name, to: caller.logger)
+                    }
+                    feed.stream.probeOften()
+                }
                 let events: EventStream<Kind.Event>
                 // The first cursor also fits a process that was stopped and started anew.
                 if let cursor = feed.cursor.take(), cursor != .start, try await isOfKind(process) {

@@ -3,9 +3,11 @@
 internal import Foundation
 internal import HTTPTypes
 internal import HubClient
+internal import HubHTTP
 internal import Hummingbird
 internal import NIOCore
 internal import ProcessHub
+internal import ServiceLifecycle
 internal import Synchronization
 
 extension Gateway {
@@ -32,13 +34,19 @@ extension Gateway {
             }
         }
         var response = Response(type: "text/event-stream", body: body)
-        if let nginx = HTTPField.Name("X-Accel-Buffering") { response.headers[nginx] = "no" }
+        for field in HTTPFields.eventStream { response.headers[field.name] = field.value }
         return response
     }
 
     /// Begins again with a snapshot after any failure, so that one feed never interrupts the others.
     private func serve(_ feed: FeedWriter, to caller: Caller) async {
         var (feed, pause) = (feed, Duration.zero)
+        var hasNodeStopped = false
+        defer {
+            if let seat = feed.seat {
+                attendance.leave(seat, isClosed: !hasNodeStopped && !Task.isShuttingDownGracefully)
+            }
+        }
         repeat {
             let start = ContinuousClock.now
             do {
@@ -48,6 +56,7 @@ extension Gateway {
                 try await run(&feed, caller)
                 try await feed.write("end")
             } catch let error as HubError where error.code == .nodeStopped {
+                hasNodeStopped = true
                 return feed.stream.end()
             } catch let error as HubError where [.fellBehind, .rewound].contains(error.code) {
                 pause = .zero
@@ -77,6 +86,8 @@ struct FeedWriter: Sendable {
     let id: String
     /// Where the client wants to resume, until that has been tried.
     var cursor: EventCursor?
+    /// Kept while the feed begins again after a failure.
+    var seat: Attendance.Seat?
     let stream: OpenStream
     private let index: Int
 

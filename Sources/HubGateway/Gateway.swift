@@ -32,6 +32,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     let hub: Hub
     let limits: GatewayLimits
     let endpoints = Mutex<[String: Endpoint]>([:])
+    let attendance = Attendance()
     let quotas: Mutex<Quotas<OpenStream>>
     private let logRate = Throttle(rate: GatewayLimits.logLinesPerSecond, burst: GatewayLimits.logLinesPerSecond)
 

@@ -39,6 +39,8 @@ public struct GatewayLimits: Sendable {
     static let skewSeconds = 1.0
     /// A stream that takes nothing for so many heartbeats is cut.
     static let stalledBeats = 3
+    /// The heartbeat of a stream that makes its user present.
+    static let presenceProbe = Duration.seconds(1)
     /// For the last bytes of a stream that has ended.
     static let closingTime = Duration.seconds(1)
     static let feedPause = Duration.milliseconds(250)...Duration.seconds(15)

@@ -20,6 +20,7 @@ final class OpenStream: Identifiable, Sendable {
     /// The heartbeats since the connection last took a piece.
     private let idleBeats = Atomic(0)
     private let isProbing = Atomic(false)
+    private let prober = Mutex<Task<Void, Never>?>(nil)
 
     /// One element for each snapshot that may be fetched, because a client that stalls keeps them all in memory.
     let snapshots = AsyncStream.makeStream(of: Void.self)
@@ -38,6 +39,13 @@ final class OpenStream: Identifiable, Sendable {
         pieces.continuation.yield(Piece(buffer: ByteBuffer(staticString: ":\n\n")))
     }
 
+    /// Notices within seconds when the client has gone. Call it from a feed, because `run` cancels its task.
+    func probeOften() {
+        prober.withLock {
+            $0 = $0 ?? Task { while (try? await Task.sleep(for: GatewayLimits.presenceProbe)) != nil { probe() } }
+        }
+    }
+
     /// Once the stream has ended, it waits for its task to be cancelled.
     func write(_ buffer: ByteBuffer) async {
         let (done, written) = AsyncStream.makeStream(of: Never.self)
@@ -51,6 +59,7 @@ final class OpenStream: Identifiable, Sendable {
     ) async throws {
         nonisolated(unsafe) let writer = writer  // One child task uses it, while its owner waits here.
         let drain: @Sendable () async throws -> Void = { try await self.drain(into: writer) }
+        defer { prober.withLock { $0.take() }?.cancel() }
         try await withThrowingTaskGroup(of: Bool.self) { group in
             defer { group.cancelAll() }
             for work in [drain, beat, close] {

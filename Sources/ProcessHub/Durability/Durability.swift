@@ -223,7 +223,10 @@ extension Durability: CopyKeeper {
             settings.hasReplicas || idleTime(of: order.child, kind) != nil || (storage != nil && policy.hasState)
         else { return nil }
         let id = lastNumber.add(1, ordering: .relaxed).newValue
-        return CopyFlow(id, order, policy, reads: kind.handover?.saving.reads ?? []) { [driver] event in
+        var reads = kind.handover?.saving.reads ?? []
+        // A report that changes who is present changes the record, which has it saved.
+        if let report = kind.entity?.presence { reads.insert(report.name) }
+        return CopyFlow(id, order, policy, reads: reads) { [driver] event in
             switch event {
             case .replyWaits, .took(_, _?, _, _): driver.postSoon(event)
             default: driver.post(event)

@@ -79,8 +79,9 @@ final class IdleWatch: Sendable {
         let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
         let maySleep = instance.info.record?.state.withLock { $0.agenda.maySleep(isStored: isStored, at: wall) }
         let changed = instance.copies?.changed ?? 0
+        let isAttended = instance.info.entity?.presence?.isAttended == true
         let finding = idleness.look(
-            turns: turns, isBusy: isInTurn || maySleep == false,
+            turns: turns, isBusy: isInTurn || maySleep == false || isAttended,
             isSaved: driver.look { $0.isSaved(flow, changed: changed) }, isUrgent: isUrgent, at: now)
         if finding == .sleeps { instance.post(.idled) } else { watched.withLock { $0[flow]?.idleness = idleness } }
         return (finding, idleness.next)

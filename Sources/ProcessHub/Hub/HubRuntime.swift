@@ -142,6 +142,7 @@ final class HubRuntime: NodeComponent {
                 send: { handler.sender.send(now: .record($0), to: $1) },
                 lookUp: { [weak self] in self?.lookUpEvents(of: $0, done: $1) },
                 mayBeUnlisted: { [weak self] in self?.storage?.isShared == true && self?.isOfEntity($0) == true },
+                list: { [weak self] child in if self?.mayRunUnlisted(child) == true { self?.search(child) { _ in } } },
                 follow: { [driver] in driver.postSoon(.followed($0, $1)) },
                 replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },
                 handsOver: { [driver] child, target in driver.look { $0.handsOver(child, to: target) } },

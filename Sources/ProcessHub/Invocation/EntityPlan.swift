@@ -15,6 +15,8 @@ struct EntityPlan: Sendable {
     let fields: FieldSet?
     /// A `FieldTable` of its state.
     let fieldTable: any AnyObject & Sendable
+    /// Takes a ``PresenceReport``; `nil` unless the kind tracks presence.
+    let presence: MethodPlan?
     /// Notes the state that the initializer has made.
     let made: @Sendable (any DistributedActor) async -> Void
     /// Returns whether the call is the outermost one. Only that is concluded.
@@ -35,6 +37,7 @@ struct EntityPlan: Sendable {
 
 extension KindPlan {
     var hasFields: Bool { entity?.fields != nil }
+    var tracksPresence: Bool { entity?.presence != nil }
 }
 
 extension ChildID {

@@ -93,7 +93,9 @@ final class KindPlan: Sendable {
     }
 
     /// One of the kind's own methods, or the library's.
-    func method(_ name: MethodName) -> MethodPlan? { methods[name] ?? (name == reportMethod.name ? reportMethod : nil) }
+    func method(_ name: MethodName) -> MethodPlan? {
+        methods[name] ?? [reportMethod, entity?.presence].lazy.compactMap(\.self).first { $0.name == name }
+    }
 
     /// Logs a likely mistake, once.
     func warn(_ warning: KindWarning, _ logger: Logger, _ text: @autoclosure () -> String, mend: String) {

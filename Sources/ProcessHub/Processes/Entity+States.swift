@@ -22,6 +22,10 @@ extension Entity {
             ? HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), gate: gate)
             : try await snapshot(with: codec)
         taken.fields = fieldRow(isBlank: taken.isBlank)
+        // It counts as overdue while users are present, so that a store wakes it if all nodes crash.
+        if let info = id.info, info.entity?.presence != nil, let list = actorSystem.calls.presenceList(of: info) {
+            taken.due = min(taken.due ?? .max, list.since)
+        }
         return taken
     }
 

@@ -90,9 +90,14 @@ extension Entity {
                 "the new name of \(former.path) must be a name without a path: move a property with migrate(_:)")
         }
         let table = try FieldTable(fields, of: kind)
+        let presence = (self as? any PresenceTracking.Type).map {
+            MethodPlan(
+                kind: kind, name: MethodName(PresenceReport.name), identifier: "", isIdempotent: true,
+                fallback: $0.presenceExecutor)
+        }
         return EntityPlan(
             idle: idle, expiry: expiry, shape: StateShape(of: kind, properties: properties),
-            fields: fields.isEmpty ? nil : table.set, fieldTable: table,
+            fields: fields.isEmpty ? nil : table.set, fieldTable: table, presence: presence,
             made: { await own($0).whenLocal { $0.noteFresh() } },
             beginCall: { try await own($0).whenLocal { try $0.beginCall() } == true },
             concludeCall: { actor, hasFailed in

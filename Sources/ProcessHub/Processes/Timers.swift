@@ -170,7 +170,7 @@ public struct ScheduledTimer: Hashable, Sendable {
 extension ProcessContext {
     /// The process's timers, the next one first. One that is firing is listed until its method returns.
     public var timers: [ScheduledTimer] {
-        id.info?.readRecord(\.allTimers)?.filter { $0.name != KeptTimer.expiryName }.map(ScheduledTimer.init) ?? []
+        id.info?.readRecord(\.allTimers)?.filter { !$0.isOfLibrary }.map(ScheduledTimer.init) ?? []
     }
 
     /// In the method of a timer, a send or a call with an idempotency key: an id that stays the same if a crash makes

@@ -13,6 +13,7 @@ final class Records: Sendable {
         let send: @Sendable (RecordMessage, NodeName) -> SendResult
         let lookUp: @Sendable (ChildID, @escaping @Sendable (Result<SleepingChild?, HubError>) -> Void) -> Void
         let mayBeUnlisted: @Sendable (ChildID) -> Bool
+        let list: @Sendable (ChildID) -> Void
         /// See ``HubEvent/followed(_:_:)``.
         let follow: @Sendable (ChildID, Bool) -> Void
         /// The copy that this node has of a child that runs elsewhere.
@@ -133,7 +134,12 @@ final class Records: Sendable {
 extension Records: RecordKeeper {
     var wall: WallTime { calls.wall }
 
+    func list(_ child: ChildID) { callbacks?.list(child) }
+
     func opened(_ record: ProcessRecord, of instance: Instance) {
+        if instance.kind.tracksPresence, let list = calls.presenceList(of: instance.info) {
+            calls.lease(to: list.users, at: instance)
+        }
         guard instance.kind.record.events != nil, !instance.owner.hub.isOfCopies,
             calls.table.instance(instance.id).map({ $0.epoch <= instance.epoch }) ?? true
         else { return }

@@ -126,7 +126,7 @@ extension ReleaseReader {
     )
         async
     {
-        let timers = library.allTimers.filter { $0.name != KeptTimer.expiryName }
+        let timers = library.allTimers.filter { !$0.isOfLibrary }
         var reasons = timers.map { refusal(of: $0.call, plan) }
         if reasons.contains(where: { $0 != nil }), let record = try? await make(child, plan).info.record {
             var agenda = record.state.withLock { $0.agenda }

@@ -62,8 +62,13 @@ final class EntityCell: Sendable {
 
     let state = Mutex(State())
     let kind: KindPlan
+    /// `nil` unless the kind tracks presence.
+    let presence: PresenceCell?
 
-    init(_ kind: KindPlan) { self.kind = kind }
+    init(_ kind: KindPlan) {
+        self.kind = kind
+        presence = kind.tracksPresence ? PresenceCell() : nil
+    }
 
     /// Whether `run()` may change the state. A journaled entity refuses that when the change is recorded.
     var watchesBody: Bool { !kind.hasNoBody && !kind.record.isJournaled }

@@ -12,6 +12,8 @@ protocol RecordKeeper: AnyObject, Sendable {
     func isMember(_ incarnation: Incarnation) -> Bool
     /// - Throws: ``HubError`` unless the hub can run an activity of this type.
     func checkRuns(_ type: any Any.Type, named name: MethodName) throws(HubError)
+    /// Makes an entity known to all members, so that they restart it if this node is lost.
+    func list(_ child: ChildID)
     func opened(_ record: ProcessRecord, of instance: Instance)
     func perform(_ work: ProcessRecord.Work, for record: ProcessRecord)
     func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool)

@@ -56,7 +56,9 @@ extension Combination {
 
     func configure(_ hub: inout HubConfiguration, directory: URL, shared: SharedStore) {
         hub.processes = [process]
-        if hasEntities { (hub.processes, hub.activities) = ([process, StoryEntity.self], [StoryActivity.self]) }
+        if hasEntities {
+            (hub.processes, hub.activities) = ([process, StoryEntity.self, StoryRoom.self], [StoryActivity.self])
+        }
         if interceptors == .intercepted { hub.interceptors = [.metrics] }
         switch distribution {
         case .hashing: hub.distribution = .consistentHashing

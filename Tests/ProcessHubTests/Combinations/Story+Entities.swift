@@ -27,6 +27,15 @@ distributed actor StoryEntity: Entity {
     distributed func doubled(_ answer: SendAnswer<Int>) { if case .value(let number) = answer { state += number } }
 }
 
+distributed actor StoryRoom: PresenceTracking {
+    typealias Event = Int
+    var state = 0
+
+    distributed var summary: String { "\(state) \(present)" }
+
+    func presenceChanged(joined: [String], left: [String]) { state += joined.count - left.count }
+}
+
 /// Its first attempt fails.
 struct StoryActivity: Activity {
     let number: Int
@@ -71,6 +80,18 @@ extension Story {
         try await eventually { try await worker.add(0) > 0 }
         try demand(try await worker.add(0) == 8, "the activity has not answered once")
         try await hub.stop(worker.id.child)
+        try await attendRoom()
+    }
+
+    /// Two gateways report the same user.
+    private func attendRoom() async throws {
+        for gateway: UInt64 in [1, 2] {
+            try await hub[StoryRoom.self, "r"].tell(PresenceReport(gateway: gateway, following: ["ada"]))
+        }
+        let room = hub[StoryRoom.self, "r"]
+        let summary = try await room.summary
+        try demand(summary == #"1 ["ada"]"#, "the room has \(summary)")
+        try await hub.stop(room.id.child)
     }
 
     /// An entity is stopped while it owes a send, and another is erased after a call with a key.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The page of a room. A browser reconnects by itself, and then sends the id of its last event.
+/// The page of a room. Open it as `/?user=bob` to be somebody else.
 let page = """
     <!doctype html>
     <html lang="en">
@@ -13,24 +13,36 @@ let page = """
       ul { list-style: none; padding: 0; overflow-wrap: anywhere }
     </style>
     <h1>Lobby</h1>
+    <p>Online: <span id="online"></span></p>
     <ul aria-live="polite"></ul>
     <form>
-      <input name="author" aria-label="Your name" value="ada" size="8" required>
       <input name="text" aria-label="Message" autocomplete="off" autofocus required>
       <button>Send</button> <output></output>
     </form>
-    <script>
-      const [list, form, output] = ["ul", "form", "output"].map((name) => document.querySelector(name));
+    <script type="module">
+      import { connect } from "/hub/v1/client.js";
+
+      const [list, online, form, output] = ["ul", "#online", "form", "output"].map((name) => document.querySelector(name));
+      const user = encodeURIComponent(new URLSearchParams(location.search).get("user") || "ada");
+      const hub = connect("/hub", { user, token: () => user });
       const item = ({ author, text }) => Object.assign(document.createElement("li"), { textContent: `${author}: ${text}` });
-      const events = new EventSource("/rooms/lobby");
-      events.addEventListener("recent", ({ data }) => list.replaceChildren(...JSON.parse(data).map(item)));
-      events.onmessage = ({ data }) => list.append(item(JSON.parse(data)));
+      const show = (scene) => {
+        list.append(...scene.messages.map(item));
+        if (scene.online) online.textContent = scene.online.join(", ");
+      };
+      hub.follow("room.scene", "lobby", {
+        snapshot: (scene) => { list.replaceChildren(); show(scene); },
+        event: show,
+        status: (failure) => { output.value = failure ? "Offline" : ""; },
+      });
       form.onsubmit = async (event) => {
         event.preventDefault();
-        const address = `/rooms/lobby?author=${encodeURIComponent(form.author.value)}`;
-        const answer = await fetch(address, { method: "POST", body: form.text.value }).catch(() => null);
-        output.value = answer?.ok ? "" : "Not sent";
-        if (answer?.ok) form.text.value = "";
+        try {
+          await hub.call("room.post", "lobby", form.text.value);
+          form.text.value = output.value = "";
+        } catch (error) {
+          output.value = error.outcome === "notExecuted" ? "Not sent" : "Perhaps not sent";
+        }
       };
     </script>
     """

@@ -9,22 +9,25 @@ struct Message: Codable, Sendable {
     var text: String
 }
 
-/// A room of the chat. It keeps its last messages for those who enter, and publishes each new one.
-distributed actor Room: Publishing {
-    typealias Event = Message
-    private var messages: [Message] = []
+/// What a visitor sees. As an event, it has only the new messages, and the list of users if that has changed.
+struct Scene: Codable, Sendable {
+    var messages: [Message] = []
+    var online: [String]?
+}
 
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+/// A room of the chat. It keeps its last messages for those who enter, and knows who is there.
+distributed actor Room: PresenceTracking {
+    typealias Event = Scene
+    var state: [Message] = []
 
-    distributed var recent: [Message] { messages }
+    distributed var scene: Scene { Scene(messages: state, online: present) }
 
     distributed func post(_ text: String, by author: String) -> Int {
-        let message = Message(number: (messages.last?.number ?? 0) + 1, author: author, text: text)
-        messages = messages.suffix(99) + [message]
-        publish(message)
+        let message = Message(number: (state.last?.number ?? 0) + 1, author: author, text: text)
+        state = state.suffix(99) + [message]
+        publish(Scene(messages: [message]))
         return message.number
     }
 
-    func prepareHandoverState() -> [Message] { messages }
-    func alterHandoverState(_ received: [Message]) { messages = received }
+    func presenceChanged(joined: [String], left: [String]) { publish(Scene(online: present)) }
 }

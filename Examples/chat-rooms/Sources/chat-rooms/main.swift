@@ -15,13 +15,16 @@ guard let name = CommandLine.arguments.dropFirst().first, let port = ports[name]
 let node = Node(
     name: NodeName(name), listen: .loopback(port), discovery: .seeds(ports.values.map { "127.0.0.1:\($0)" }),
     traits: NodeTraits(weight: gateways[name] == nil ? 1 : 0))
-let hub = try Hub("chat", on: node) { $0.processes = [Room.self] }
+let hub = try Hub("chat", on: node) {
+    $0.processes = [Room.self]
+    $0.redundancy = .replicated(2)
+}
 
 var services: [any Service] = [node]
 if let door = gateways[name] {
     services.append(
         Application(
-            router: Gateway(hub: hub).router, configuration: .init(address: .hostname("127.0.0.1", port: door))))
+            router: try routes(to: hub), configuration: .init(address: .hostname("127.0.0.1", port: door))))
 }
 let group = ServiceGroup(
     services: services, gracefulShutdownSignals: [.sigterm, .sigint], logger: Logger(label: name))

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import ProcessHub
+internal import Synchronization
+
+/// Counts a gateway's followers of each entity that tracks presence, and reports them to it.
+final class Attendance: Sendable {
+    /// One feed of one user.
+    struct Seat: Sendable {
+        fileprivate let entity: ProcessID
+        fileprivate let user: String
+    }
+
+    private struct Room {
+        var seats: [String: Int] = [:]
+        var closed: Set<String> = []
+        /// Has the next report made now.
+        let hurry: AsyncStream<Void>.Continuation
+    }
+
+    private let gateway = UInt64.random(in: 1 ... .max)
+    private let rooms = Mutex<[ProcessID: Room]>([:])
+
+    func seat(
+        _ user: String, at entity: some PresenceTracking, failed: @escaping @Sendable (any Error) -> Void
+    ) -> Seat {
+        let id = entity.id
+        let (signals, hurry) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        let isFirst = rooms.withLock { rooms in
+            let isFirst = rooms[id] == nil
+            rooms[id, default: Room(hurry: hurry)].seats[user, default: 0] += 1
+            if rooms[id]?.seats[user] == 1 { rooms[id]?.hurry.yield() }
+            return isFirst
+        }
+        // The reports outlive the request that began them. They end after the one that tells of the last user's leave.
+        if isFirst { Task.detached { await self.report(to: entity, on: signals, hurry, failed: failed) } }
+        return Seat(entity: id, user: user)
+    }
+
+    /// - Parameter isClosed: `false` if the gateway shuts down. The user then has a whole lease to reach another.
+    func leave(_ seat: Seat, isClosed: Bool) {
+        rooms.withLock { rooms in
+            guard var room = rooms.removeValue(forKey: seat.entity) else { return }
+            defer { rooms[seat.entity] = room }
+            room.seats[seat.user, default: 1] -= 1
+            guard room.seats[seat.user] == 0 else { return }
+            room.seats[seat.user] = nil
+            guard isClosed else { return }
+            room.closed.insert(seat.user)
+            room.hurry.yield()
+        }
+    }
+
+    /// A report that fails is not repeated: the next one has all who follow, and the lease of the others ends.
+    private func report(
+        to entity: some PresenceTracking, on signals: AsyncStream<Void>, _ hurry: AsyncStream<Void>.Continuation,
+        failed: (any Error) -> Void
+    ) async {
+        await withDiscardingTaskGroup { group in
+            defer { group.cancelAll() }
+            group.addTask { while (try? await Task.sleep(for: PresenceLimits.beat)) != nil { hurry.yield() } }
+            for await _ in signals {
+                guard let report = takeReport(to: entity.id) else { return }
+                do { try await entity.tell(report) } catch { failed(error) }
+            }
+        }
+    }
+
+    /// - Returns: `nil` if there is nothing left to say, and the room is forgotten.
+    private func takeReport(to id: ProcessID) -> PresenceReport? {
+        let room = rooms.withLock { rooms -> Room? in
+            guard let room = rooms.removeValue(forKey: id), !room.seats.isEmpty || !room.closed.isEmpty else {
+                return nil
+            }
+            rooms[id] = Room(seats: room.seats, hurry: room.hurry)
+            return room
+        }
+        return room.map {
+            PresenceReport(
+                gateway: gateway, following: Array($0.seats.keys.sorted().prefix(PresenceLimits.users)),
+                closed: Array($0.closed.prefix(PresenceLimits.users)))
+        }
+    }
+}

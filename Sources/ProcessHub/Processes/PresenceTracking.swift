@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Distributed
+internal import HubCore
+
+/// An entity that knows which users follow it through a gateway.
+///
+/// A user is present while any of their tabs or apps follows one of its live values. See <doc:Presence>.
+public protocol PresenceTracking: Entity, Publishing {
+    /// Tells the entity who has come and gone. It runs like a call, and is saved together with ``present``.
+    ///
+    /// - Parameters:
+    ///   - joined: the ids of the users who were not present before, sorted.
+    ///   - left: those of the users who no longer are, sorted.
+    func presenceChanged(joined: [String], left: [String]) async
+}
+
+extension PresenceTracking {
+    /// The ids of the users who are present, sorted. In ``presenceChanged(joined:left:)``, it includes the change.
+    public var present: [String] { id.info.flatMap(actorSystem.calls.presenceList)?.users ?? [] }
+
+    /// By default, it does nothing.
+    public func presenceChanged(joined: [String], left: [String]) async {}
+
+    /// Makes one report of a gateway.
+    package nonisolated func tell(_ report: PresenceReport) async throws {
+        try await actorSystem.calls.send(report, to: id, of: Self.kind)
+    }
+
+    /// Executes the method that takes a report.
+    static var presenceExecutor: TargetExecutor {
+        { actor, _, arguments, _ in
+            let report: PresenceReport = try arguments.decodeNextArgument()
+            try await (actor as? Self)?.whenLocal { try await $0.hear(report) }
+        }
+    }
+
+    private func hear(_ report: PresenceReport) async throws {
+        guard let info = id.info, let instance = info.instance else { return }
+        let calls = actorSystem.calls
+        let old = calls.presenceList(of: info) ?? PresenceList(since: calls.wall)
+        let users = calls.lease(to: old.users, at: instance, hearing: report)
+        let (joined, left) = (users.subtracting(old.users).sorted(), old.users.filter { !users.contains($0) })
+        if joined.isEmpty, left.isEmpty { return }
+        let timer = try KeptTimer(PresenceList(users: users.sorted(), since: old.since), with: calls.codec)
+        try changeAgenda { agenda throws(HubError) in
+            if users.isEmpty { agenda.cancel(timer: timer.name) } else { try agenda.schedule(timer) }
+        }
+        await presenceChanged(joined: joined, left: left)
+    }
+}

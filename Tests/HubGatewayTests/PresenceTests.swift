@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubClient
+import HubGateway
+import HubTesting
+import Synchronization
+import Testing
+
+@testable import ProcessHub
+
+distributed actor Lounge: PresenceTracking {
+    typealias Event = [String]
+    static var idle: Duration? { .seconds(1) }
+    static var expiry: Duration? { .seconds(86_400) }
+    var state: [String] = []
+
+    distributed var online: [String] { present }
+    distributed var history: [String] { state + context.timers.map(\.name) }
+
+    func presenceChanged(joined: [String], left: [String]) {
+        state += joined.map { "+\($0)" } + left.map { "-\($0)" }
+        publish(present)
+    }
+}
+
+@Suite("Presence")
+struct PresenceTests {
+    private static let id: ChildID = "Lounge:l"
+
+    private func instance(in cluster: TestCluster) -> Instance? {
+        cluster.nodes.lazy.compactMap { name in
+            (try? cluster.hub(on: name)).flatMap { $0.node.calls.table.instance(ProcessID(hub: $0.id, child: Self.id)) }
+        }.first
+    }
+
+    /// Saves the wait for leases that nobody renews.
+    private func pass(seconds: Int, in cluster: TestCluster) async throws {
+        try await eventually { instance(in: cluster)?.info.entity?.presence?.isAttended == true }
+        instance(in: cluster)?.info.entity?.presence?.state.withLock { state in
+            for _ in 0..<seconds where state.leases?.secondPassed() == true { state.owesTurn = true }
+        }
+    }
+
+    @Test("a user is present from their first follower to their last, and only if they may follow")
+    func followers() async throws {
+        try await Site.run { site in
+            let online = Live<[String], [String]>("online") { $0 = $1 }
+            try site.gateway[Lounge.self].expose(online, allow: { user, _ in user.id != "eve" }) { try await $0.online }
+            let (lounge, seen) = (site.cluster.hub[Lounge.self, "l"], Shared<[String?]>([]))
+            let tabs = ["ada", "ada", "bob", "eve"].enumerated().map { tab, user in
+                Task {
+                    for await state in await site.client(user).follow(online, of: "l") {
+                        seen.change { $0.append("\(tab) \(state.failure ?? state.value?.joined() ?? "")") }
+                    }
+                }
+            }
+            defer { for tab in tabs { tab.cancel() } }
+            try await eventually { Set(seen.value).isSuperset(of: ["0 adabob", "1 adabob", "3 forbidden"]) }
+            for tab in [0, 2] { tabs[tab].cancel() }
+            try await eventually { seen.value.contains("1 ada") && seen.value.last == "1 ada" }
+            #expect(try await lounge.history.sorted() == ["+ada", "+bob", "-bob"])
+        }
+    }
+
+    @Test("reports that change nothing save nothing, and the entity sleeps and expires after the last leave")
+    func costs() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [Lounge.self]
+        } body: { cluster in
+            let lounge = cluster.hub[Lounge.self, "l"]
+            try await lounge.tell(PresenceReport(gateway: 1, following: ["ada"]))
+            let copies = try #require(instance(in: cluster)?.copies)
+            let changed = copies.changed
+            try await lounge.tell(PresenceReport(gateway: 1, closed: ["ada"]))
+            try await lounge.tell(PresenceReport(gateway: 2, following: ["ada"]))
+            #expect(changed > 0 && copies.changed == changed)
+            try await cluster.advance(by: .seconds(60))
+            #expect(instance(in: cluster)?.copies === copies)
+
+            try await pass(seconds: 18, in: cluster)
+            try await eventually { instance(in: cluster)?.info.entity?.presence?.isAttended == false }
+            try await cluster.advance(by: .seconds(60))
+            #expect(instance(in: cluster) == nil)
+            #expect(try await lounge.history == ["+ada", "-ada"])
+            try await cluster.advance(by: .seconds(2 * 86_400))
+            #expect(try await lounge.history == [])
+        }
+    }
+
+    @Test("after a move and crashes, an entity that nobody calls loses its silent users and no other")
+    func crashes() async throws {
+        try await withTestCluster(store: .shared) {
+            $0.processes = [Lounge.self]
+        } body: { cluster in
+            try await cluster.hub[Lounge.self, "l"].tell(PresenceReport(gateway: 1, following: ["ada", "bob"]))
+            try await eventually { cluster.hub.lookup(Self.id) != nil }
+            try await cluster.leave(cluster.host(of: Self.id))
+            try await cluster.crash(cluster.host(of: Self.id))
+            try await pass(seconds: 0, in: cluster)
+            try await cluster.restartAll(crashing: true)
+            try await cluster.advance(by: .seconds(1))
+            try await pass(seconds: 10, in: cluster)
+            let lounge = cluster.hub[Lounge.self, "l"]
+            try await lounge.tell(PresenceReport(gateway: 2, following: ["ada"]))
+            try await pass(seconds: 8, in: cluster)
+            try await eventually { try await lounge.online == ["ada"] }
+            #expect(try await lounge.history == ["+ada", "+bob", "-bob"])
+        }
+    }
+}
