@@ -94,7 +94,9 @@ struct Side {
     }
 
     private func willMove(_ child: RegistryEntry, from host: TestNode, to home: NodeName) -> Bool {
-        guard host.takesProcesses, let target = host.node.view?[home] else { return false }
+        guard host.takesProcesses, host.hub?.defersMoves(child.id) != true, let target = host.node.view?[home] else {
+            return false
+        }
         let moving = MovingChild(
             id: child.id, kind: child.kind, metadata: child.metadata, tags: child.tags,
             handsOver: host.hub?.type(of: child.kind) is any Handover.Type)

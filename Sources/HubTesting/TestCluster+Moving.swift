@@ -24,6 +24,7 @@ extension TestCluster {
             if patience.waited >= TestTiming.strayTask { return false }
             try await patience.pause()
         }
+        if source.hub?.defersMoves(child) == true { return true }
         try await move(child, in: hub, from: source, to: target)
         return true
     }

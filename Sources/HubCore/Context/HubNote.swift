@@ -28,6 +28,8 @@ package enum HubNote: Equatable, Sendable {
     case childMoved(ChildID, from: NodeName, to: NodeName)
     /// The child keeps running on this node.
     case moveFailed(ChildID, to: NodeName, SealFault)
+    /// A move waits until its instance is ready.
+    case moveDeferred(ChildID, to: NodeName, atMost: Duration)
     /// A member joined or left. Emitted once for each `MemberMoment`.
     indirect case memberChanged(NodesRedistribution, MemberMoment)
     /// Whether children are being redistributed.

@@ -37,6 +37,25 @@ extension HookKey where Payload == ChildrenMigrated {
     public static var childrenMigrated: Self { Self("childrenMigrated") }
 }
 
+extension HookKey where Payload == DeferredMove {
+    /// A child on this node should move, and waits because its process has called `deferMoves(atMost:)`.
+    public static var moveDeferred: Self { Self("moveDeferred") }
+}
+
+/// A move that waits until its process is ready.
+public struct DeferredMove: Hashable, Sendable {
+    /// The child that stays for now.
+    public let child: ChildID
+    /// The node that it belongs on.
+    public let target: NodeName
+    /// How long the move waits at most.
+    public let limit: Duration
+
+    package init(child: ChildID, target: NodeName, limit: Duration) {
+        (self.child, self.target, self.limit) = (child, target, limit)
+    }
+}
+
 /// Children that moved.
 public struct ChildrenMigrated: Hashable, Sendable {
     /// The children that took the same route; other routes get events of their own.

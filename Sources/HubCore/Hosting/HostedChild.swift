@@ -54,6 +54,7 @@ package struct HostedChild: Hashable, Sendable {
         var failedMoves: UInt8 = 0
         var wasRefused = false
         var staysUntil = Instant(nanoseconds: .min)
+        var deferral: MoveDeferral?
         var turns: UInt64 = 0
         var countedUntil: Instant?
         var rival = Epoch.none
@@ -176,6 +177,11 @@ extension HostedChild {
     }
 
     /// The earliest time for the next move.
+    package var deferral: MoveDeferral? {
+        get { rare.isEmpty ? nil : rare[0].deferral }
+        set { note { $0.deferral = newValue } }
+    }
+
     package var staysUntil: Instant {
         get { known.staysUntil }
         set { note { $0.staysUntil = newValue } }

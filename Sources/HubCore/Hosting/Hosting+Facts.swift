@@ -67,7 +67,9 @@ extension Hosting {
         switch child.move {
         case .leaving(let move): resume(move, place, slot, &hub)
         case .arriving(let move): stillWaits(place, move, &hub)
-        case nil: if child.phase == .waiting, child.restartAt <= hub.now { restart(place, &hub) }
+        case nil:
+            forgetDeferredMove(place)
+            if child.phase == .waiting, child.restartAt <= hub.now { restart(place, &hub) }
         }
     }
 }

@@ -44,7 +44,9 @@ extension Hosting {
         else { return }
         if child.phase == .active, !child.isStateOnly, hub.isStuck(slot, before: owner) { return }
         // A draining node consults the strategy again without waiting.
-        if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0, !isOnLastTry(child, &hub) {
+        if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0, !isOnLastTry(child, &hub),
+            child.deferral?.waiting == nil || child.failedMoves > 0
+        {
             return resumeWaiting(place, &hub)
         }
         guard canLeave else {
@@ -74,6 +76,9 @@ extension Hosting {
         if plan.wait == nil, hub.drain == nil, needsSaveInVain(child, plan, &hub) { plan.wait = Limits.storeDoubt }
         if let wait = plan.wait, hub.drain?.leaves != true {
             if let drain = hub.drain, hub.now.advanced(by: wait) >= drain.deadline { hub.keep(child.slot.slot, true) }
+            return put(off: place, for: wait, &hub)
+        }
+        if child.move == nil, let wait = deferral(of: place, to: target, &hub) {
             return put(off: place, for: wait, &hub)
         }
         let epoch = hub.registry.mintEpoch(at: hub.now)

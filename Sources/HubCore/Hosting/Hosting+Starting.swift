@@ -86,6 +86,7 @@ extension Hosting {
         }
         set(.starting, place)
         if child.revision != hosted.revision { children.change(place) { $0.revision = child.revision } }
+        if hosted.deferral != nil { children.change(place) { $0.deferral = nil } }
         let kept = hosted.state
         var order = StartOrder(
             child: child, epoch: instance.epoch, activation: kept?.activation(at: hub.now) ?? .fresh,

@@ -56,6 +56,8 @@ package enum HubEvent: Equatable, Sendable {
     case speculationConfirmed(InstanceID)
     /// A turn is waiting for the stop of its own instance. The instance ends after that turn.
     case instanceLetGo(InstanceID)
+    /// See ``InstanceReport/defersMoves(_:atMost:)``.
+    case instanceDefersMoves(InstanceID, atMost: Duration?)
     /// No turn runs any more, the body has ended, and this is its state.
     case instanceSealed(InstanceID, HandedState)
     /// An instance could not be sealed or returned no state. It must still be unsealed.
@@ -96,6 +98,7 @@ extension HubEvent {
         case .waits(let instance): self = .instanceWaits(instance)
         case .confirmed(let instance): self = .speculationConfirmed(instance)
         case .letGo(let instance): self = .instanceLetGo(instance)
+        case .defersMoves(let instance, let limit): self = .instanceDefersMoves(instance, atMost: limit)
         case .made(let instance): self = .instancesMade([instance])
         case .took(let instance): self = .stateTaken(instance)
         case .sealed(let instance, let state): self = .instanceSealed(instance, state)

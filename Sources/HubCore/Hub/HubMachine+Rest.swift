@@ -14,7 +14,7 @@ extension HubMachine {
         if hosting.children.retried > 0, !hub.isHalted { return "a move is about to be retried" }
         for place in 0..<hosting.children.capacity {
             guard let child = hosting.children[UInt32(place)], let work = unfinishedWork(of: child) else { continue }
-            return "a process is \(work)"
+            return "\(hub.registry.id(of: child.slot.slot)) is \(work)"
         }
         return nil
     }

@@ -25,6 +25,19 @@ extension HubMachine {
         return unstarted.compactMap { $0.value <= latest ? $0.key : nil }
     }
 
+    /// Whether the child's instance on this node has asked that its moves wait.
+    package func defersMoves(_ child: ChildID) -> Bool { deferral(of: child) != nil }
+
+    package func deferredMove(of child: ChildID, at now: Instant) -> Stall? {
+        guard let waiting = deferral(of: child)?.waiting, waiting.until > now else { return nil }
+        let left = now.duration(to: waiting.until).components.seconds + 1
+        return Stall(child: child, work: .move, since: waiting.since, awaited: "at most \(left) s more")
+    }
+
+    private func deferral(of child: ChildID) -> MoveDeferral? {
+        hub.registry.peek(child).flatMap { hosting.children[$0]?.deferral }
+    }
+
     package func stalls(of children: [ChildID], at now: Instant) -> [Stall] {
         if unstarted.isEmpty { return [] }
         var machine = self  // Its queries are `mutating`.

@@ -9,6 +9,8 @@ package enum InstanceReport: Equatable, Sendable {
     case confirmed(InstanceID)
     /// The instance is stopping, and ends after the turn that awaits the stop.
     case letGo(InstanceID)
+    /// Its moves are to wait at most this long; `nil` if they need not wait any more.
+    case defersMoves(InstanceID, atMost: Duration?)
     /// A hidden instance is ready to be opened.
     case made(InstanceID)
     /// The instance has applied a state that was handed over.

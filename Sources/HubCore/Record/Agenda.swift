@@ -43,7 +43,7 @@ package struct Agenda: Sendable {
 
     /// What to do now.
     package struct Step: Hashable, Sendable {
-        /// Run a turn for each, with ``Agenda/admit(timer:)`` and ``Agenda/fired(_:error:began:at:)`` inside it.
+        /// Run a turn for each, with ``Agenda/admit(timer:)`` and ``Agenda/fired(_:error:began:next:at:)`` inside it.
         package var timers: [KeptTimer] = []
         /// Call each receiver, and report with ``Agenda/delivered(_:_:at:wall:)``.
         package var sends: [KeptSend] = []
@@ -69,6 +69,8 @@ package struct Agenda: Sendable {
         package var forgottenKeys = 0
         /// The initializer gave these timers another period, and their record does not say who set the old one.
         package var unchangedTimers: [String] = []
+        /// Its method has set it ``Limits/timerLoop`` times in a row for a time that is no later.
+        package var loopingTimer: String?
     }
 
     package enum Verdict: Equatable, Sendable {
@@ -114,6 +116,8 @@ package struct Agenda: Sendable {
     var running: Set<Once> = []
     /// The timers that have a turn, and whether each is still the one that the turn is for.
     var firing: [String: Bool] = [:]
+    /// A timer whose method keeps setting it for a time that is no later, and how often it has.
+    private var loop: (timer: String, count: Int)?
     var courier = Courier()
     var activities = ActivityBook()
     var receiptsToSweep = 0
@@ -181,7 +185,7 @@ extension Agenda {
     /// Gives a timer that an earlier initializer has set the period and the method that this one asks for.
     private mutating func revise(_ new: KeptTimer, at wall: WallTime) {
         guard var kept = state.timers[new.name], kept.setter != .method else { return }
-        guard kept.period != new.period else {
+        guard kept.calendar != new.calendar || (new.calendar.isEmpty && kept.period != new.period) else {
             if kept.setter == .initializer, kept.call.method != new.call.method {
                 (kept.call, kept.failures) = (new.call, Failures())
             } else {
@@ -196,6 +200,7 @@ extension Agenda {
         if let old = kept.period, let period = new.period, !new.isAligned {
             timer.due = kept.due <= wall ? kept.due : min(new.due, kept.due.later(by: max(.zero, period - old)))
         }
+        if !new.calendar.isEmpty, kept.due <= wall { timer.due = kept.due }
         record(.timer(timer))
     }
 
@@ -217,6 +222,14 @@ extension Agenda {
     /// Whether something is under way that ends by itself.
     package var isWorking: Bool {
         isTouching || commitsUnderWay > 0 || !firing.isEmpty || courier.isWorking || !activities.claims.isEmpty
+    }
+
+    /// What ``isWorking`` is about. It stays the same while a timer loops.
+    package var work: String {
+        if let name = loop?.timer ?? firing.keys.min() { return "the timer \(name)" }
+        guard let send = state.sends.keys.min().flatMap({ state.sends[$0]?.first }) else { return "a save" }
+        return send.isActivity
+            ? "the activity \(send.call.method)" : "a send of \(send.call.method) to \(send.receiver.child)"
     }
 
     /// When the process must be awake again; 0 for at once.
@@ -343,13 +356,18 @@ extension Agenda {
 
     /// Call this in the timer's turn, whether it was admitted or not.
     ///
-    /// - Parameter began: when its method was called.
+    /// - Parameters:
+    ///   - began: when its method was called.
+    ///   - next: the following tick of a timer with a calendar; `nil` if it has none.
     /// - Returns: the timer, if it has failed. It is tried again unless its method has replaced or cancelled it.
     @discardableResult
-    package mutating func fired(_ timer: KeptTimer, error: String?, began: WallTime, at wall: WallTime) -> KeptTimer? {
+    package mutating func fired(
+        _ timer: KeptTimer, error: String?, began: WallTime, next: WallTime? = nil, at wall: WallTime
+    ) -> KeptTimer? {
         var timer = timer
         let name = timer.name
         if let error { timer.failures.add(error, backOff: Limits.timerBackOff, at: wall) }
+        if error == nil { watchForLoop(after: timer) }
         guard firing.removeValue(forKey: name) == true, state.timers[name] != nil else {
             return error == nil ? nil : timer
         }
@@ -357,14 +375,24 @@ extension Agenda {
             record(.timer(timer))
             return timer
         }
-        if let period = timer.period {
-            timer.due = timer.due.later(by: period * (timer.missedTicks(at: began) + 1))
-            timer.failures = Failures()
+        let tick = timer.period.map { timer.due.later(by: $0 * (timer.missedTicks(at: began) + 1)) }
+        if let due = timer.calendar.isEmpty ? tick : next {
+            (timer.due, timer.failures) = (due, Failures())
             record(.timer(timer))
         } else {
             record(.timerRemoved(name))
         }
         return nil
+    }
+
+    private mutating func watchForLoop(after timer: KeptTimer) {
+        let count = loop?.timer == timer.name ? loop?.count ?? 0 : 0
+        guard firing[timer.name] == false, let due = state.timers[timer.name]?.due, due <= timer.due else {
+            if count > 0 { loop = nil }
+            return
+        }
+        loop = (timer.name, count + 1)
+        if count + 1 == Limits.timerLoop { warnings.loopingTimer = timer.name }
     }
 
     /// The timer got no turn, as when the process is moving.

@@ -44,6 +44,8 @@ package struct KeptTimer: Hashable, Sendable {
     package var call: KeptCall
     package var due: WallTime
     package var period: Duration?
+    /// An encoded rule that gives its ticks. A release without calendars drops it, and goes on by the period.
+    package var calendar: [UInt8] = []
     /// How long the method may run; `nil` for the node's call deadline.
     package var deadline: Duration?
     package var failures = Failures()

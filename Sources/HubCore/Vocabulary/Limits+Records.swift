@@ -53,6 +53,11 @@ extension Limits {
     /// The pause before a call with a key is made again.
     package static let keyedCallPause: ClosedRange<Duration> = .milliseconds(10) ... .milliseconds(200)
 
+    /// How often a timer may set itself for the same time before that is logged.
+    package static let timerLoop = 20
+    /// The missed ticks of a calendar that are counted one by one. Further ones are estimated.
+    package static let countedTicks = 1_000
+
     // MARK: Sends
 
     package static let outboxSends = 10_000

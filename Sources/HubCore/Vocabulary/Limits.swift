@@ -187,6 +187,8 @@ package enum Limits {
     package static let waitingStarts = 1 << 16
     /// Concurrent moves per node, in each direction.
     package static let parallelMoves = 256
+    /// The end of a drain that is kept for the moves which were deferred.
+    package static let deferredMove = retention + .seconds(1)
     /// Move offers queued while incoming moves are at their limit. Further offers are declined.
     package static let waitingOffers = 4_096
     /// Targets of one move that are tried before its source waits.

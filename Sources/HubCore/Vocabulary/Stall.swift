@@ -2,7 +2,11 @@
 
 /// A process that has been unable to start or to commit for ``Limits/stall``.
 package struct Stall: Equatable, Sendable {
-    package enum Work: String, Sendable { case start, commit }
+    package enum Work: String, Sendable {
+        case start, commit
+        /// The process has deferred it. That is no trouble, so only a question about this process shows it.
+        case move
+    }
 
     package let child: ChildID
     package let work: Work

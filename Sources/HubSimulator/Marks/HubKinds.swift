@@ -35,7 +35,7 @@ extension HubEvent {
         case .instancesStarted: .instancesStarted
         case .instancesMade: .instancesMade
         case .instanceFailed: .instanceFailed
-        case .instanceWaits, .instanceLetGo, .speculationConfirmed: .instanceWaits
+        case .instanceWaits, .instanceLetGo, .instanceDefersMoves, .speculationConfirmed: .instanceWaits
         case .instanceSealed: .instanceSealed
         case .instanceNotSealed: .instanceNotSealed
         case .stateTaken: .stateTaken
@@ -181,6 +181,7 @@ extension HubNote {
         case .saving, .fitness, .sharesUnanswered, .erased, .signalled: nil
         case .childMoved: .childMoved
         case .moveFailed: .moveFailed
+        case .moveDeferred: nil
         case .memberChanged: .memberChanged
         case .locked: .locked
         case .redistributed: .redistributed

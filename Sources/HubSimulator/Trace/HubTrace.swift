@@ -48,7 +48,7 @@ extension TraceBytes {
             for instance in instances { traced(instance) }
         case .followed(let child, _): text(child.rawValue)
         case .instanceWaits(let instance), .speculationConfirmed(let instance), .instanceLetGo(let instance),
-            .stateTaken(let instance),
+            .stateTaken(let instance), .instanceDefersMoves(let instance, _),
             .instanceSlept(let instance), .instanceOutranked(let instance, _), .instanceOutdated(let instance),
             .instanceFenced(let instance, _):
             traced(instance)

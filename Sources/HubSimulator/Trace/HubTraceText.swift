@@ -34,6 +34,8 @@ extension HubEvent {
         case .followed(let child, let isFollowed): "\(isFollowed ? "follows" : "no longer follows") \(child)"
         case .speculationConfirmed(let instance): "speculated right: \(instance.words)"
         case .instanceWaits(let instance): "waits for the hub: \(instance.words)"
+        case .instanceDefersMoves(let instance, let limit):
+            "\(limit == nil ? "allows" : "defers") moves: \(instance.words)"
         case .instanceLetGo(let instance): "its stop is waited for by its own turn: \(instance.words)"
         case .instanceSealed(let instance, let state): "sealed: \(instance.words), version \(state.version)"
         case .instanceNotSealed(let instance, let why): "not sealed: \(instance.words), \(why)"
@@ -284,6 +286,7 @@ extension HubNote {
         case .droppedAsStopped(let child): "dropped \(child) as stopped"
         case .refusedStamp(let stamp, let node): "refused \(stamp) of \(node)"
         case .childMoved(let child, let from, let to): "moved \(child) from \(from) to \(to)"
+        case .moveDeferred(let child, let node, _): "move of \(child) to \(node) is deferred"
         case .moveFailed(let child, let node, let why): "move of \(child) to \(node) failed: \(why)"
         case .memberChanged(let change, let moment): "\(change.member.name) \(change.change), \(moment)"
         case .locked(let isLocked): isLocked ? "locked" : "unlocked"

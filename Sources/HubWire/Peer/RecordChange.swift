@@ -82,7 +82,8 @@ extension ByteWriter {
                 time(value ?? 0)
             }
             failures(timer.failures)
-            if timer.setter != .unknown { u8(timer.setter.rawValue) }
+            if timer.setter != .unknown || !timer.calendar.isEmpty { u8(timer.setter.rawValue) }
+            if !timer.calendar.isEmpty { prefixed(timer.calendar) }
         case .timerRemoved(let name): text(name)
         case .key(let key, let answer):
             text(key)
@@ -267,6 +268,7 @@ extension ByteReader {
             var timer = KeptTimer(try text(), try call(), at: try time(), every: try duration())
             (timer.deadline, timer.failures) = (try duration(), try failures().0)
             timer.setter = KeptTimer.Setter(rawValue: try lastByte()) ?? .unknown
+            if !isAtEnd { timer.calendar = Array(try prefixed()) }
             return .timer(timer)
         case 3: return .timerRemoved(try text())
         case 4:

@@ -262,6 +262,10 @@ extension HubEffectHandler {
             logger.warning(
                 "a timestamp is too far in the future: check the clocks",
                 metadata: ["stamp": "\(stamp)", "from": "\(peer)"])
+        case .moveDeferred(let child, let target, let time):
+            logger.debug(
+                "a move is deferred",
+                metadata: ["child": "\(Escaped(child.rawValue))", "to": "\(target)", "atMost": "\(time)"])
         case .moveFailed(let child, let target, let why):
             logger.warning(
                 "a child could not be moved and stays on its node",

@@ -52,6 +52,8 @@ final class HubHooks: Sendable {
                 .partitionChanged, PartitionState(isPartitioned: !hasQuorum, members: members, size: size))
         case .redistributed(let child, let target):
             if dispatcher.hears(.preChildrenRedistribution) { gathered.withLock { $0.add(child, to: target) } }
+        case .moveDeferred(let child, let target, let time):
+            dispatcher.tell(.moveDeferred, DeferredMove(child: child, target: target, limit: time))
         case .loadSeen(let node, let load, let before):
             dispatcher.tell(.scoreboardUpdated, ScoreboardUpdate(node: node, load: load, before: before))
         case .informed, .refusedStamp, .searched, .sizeChanged, .moveFailed, .traps, .erased, .signalled,

@@ -17,6 +17,7 @@ extension HubRuntime {
         let now = Clock.elapsed()
         let stalls =
             driver.look { $0.stalls(of: children, at: now) } + durability.driver.look { $0.stalls(of: children) }
+            + driver.look { machine in children.compactMap { machine.deferredMove(of: $0, at: now) } }
         return stalls.map { stall in
             ProcessStall(
                 hub: id.rawValue, id: stall.child.rawValue, node: calls.name.rawValue, work: stall.work.rawValue,

@@ -56,6 +56,20 @@ public struct ProcessContext: Sendable {
     /// instance repeats the work. Do not call it merely because `run()` was cancelled: every move would stop the
     /// process.
     public func finish() { if info.inOpenCall({ $0.stops = true }) == nil { info.requestStop(always: true) } }
+
+    /// Keeps this instance on its node until ``allowMoves()``, as a game may want until its round is over.
+    ///
+    /// It does not stop a move that has begun, and is not undone if the method throws. It ends with the instance.
+    ///
+    /// - Parameter limit: how long a move waits once it is due. A drain or a shutdown waits less, if it must.
+    public func deferMoves(atMost limit: Duration) { tellHub(deferring: max(.zero, limit)) }
+
+    /// Ends ``deferMoves(atMost:)``. A move that waits begins at once.
+    public func allowMoves() { tellHub(deferring: nil) }
+
+    private func tellHub(deferring limit: Duration?) {
+        if let instance = info.instance { instance.owner.report(.defersMoves(instance.activation, atMost: limit)) }
+    }
 }
 
 extension HubProcess {

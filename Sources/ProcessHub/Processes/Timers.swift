@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Distributed
+public import Foundation
 public import HubCore
 internal import Synchronization
 
@@ -24,6 +25,40 @@ extension HubProcess {
         _ name: String, at time: HubClock.Instant, deadline: Duration? = nil, _ call: @Sendable (Self) async throws -> T
     ) async throws {
         try await schedule(name, at: time.since1970.wholeNanoseconds, every: nil, deadline: deadline, call)
+    }
+
+    /// Has the process call one of its own methods at a date, as it does at an instant of ``ProcessContext/clock``.
+    @_disfavoredOverload
+    public func schedule<T>(
+        _ name: String, at date: Date, deadline: Duration? = nil, _ call: @Sendable (Self) async throws -> T
+    ) async throws {
+        guard !date.timeIntervalSince1970.isNaN else {
+            throw HubError(.invalidConfiguration, "a timer's date is not a number", outcome: .notExecuted)
+        }
+        try await schedule(name, at: HubClock.Instant(date), deadline: deadline, call)
+    }
+
+    /// Has the process call one of its own methods whenever the clocks of a time zone match some date components.
+    ///
+    /// ```swift
+    /// try await schedule("digest", every: DateComponents(hour: 9), in: berlin) { try await $0.digest() }
+    /// ```
+    ///
+    /// It fires once on the days on which the clocks change. See <doc:Timers>.
+    ///
+    /// - Parameters:
+    ///   - name: a timer of this name is replaced.
+    ///   - components: of the Gregorian calendar. Smaller units than those given are 0.
+    ///   - zone: whose clocks must match.
+    ///   - deadline: how long the method may run; by default, the node's call deadline.
+    ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
+    /// - Throws: ``HubError`` as other timers do, or if a component is out of range or no time to come matches.
+    public func schedule<T>(
+        _ name: String, every components: DateComponents, in zone: TimeZone, deadline: Duration? = nil,
+        _ call: @Sendable (Self) async throws -> T
+    ) async throws {
+        let (first, period, rule) = try CalendarRule(components, in: zone).timing(after: actorSystem.calls.wall)
+        try await schedule(name, at: first, every: period, deadline: deadline, isAligned: true, calendar: rule, call)
     }
 
     /// Has the process call one of its own methods after a time. See ``schedule(_:at:deadline:_:)``.
@@ -73,6 +108,7 @@ extension HubProcess {
 
     private func schedule<T>(
         _ name: String, at due: WallTime, every period: Duration?, deadline: Duration?, isAligned: Bool = false,
+        calendar: [UInt8] = [],
         _ call: @Sendable (Self) async throws -> T
     ) async throws {
         try TimerName(name).validate()
@@ -81,7 +117,7 @@ extension HubProcess {
         }
         try await keep(call, to: self) { kept, _, agenda throws(HubError) in
             var timer = KeptTimer(name, kept, at: max(0, due), every: period)
-            (timer.deadline, timer.isAligned) = (deadline, isAligned)
+            (timer.deadline, timer.isAligned, timer.calendar) = (deadline, isAligned, calendar)
             try agenda.schedule(timer)
         }
     }
@@ -150,7 +186,7 @@ public struct ScheduledTimer: Hashable, Sendable {
     public let method: MethodName
     /// When it is due, or was if it is late or keeps failing.
     public let due: HubClock.Instant
-    /// `nil` unless it repeats.
+    /// `nil` unless it repeats. For a timer with a calendar, it is the usual time between two ticks.
     public let period: Duration?
     /// How often its method has failed in a row.
     public let failures: Int

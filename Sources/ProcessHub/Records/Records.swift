@@ -106,12 +106,12 @@ final class Records: Sendable {
         state.withLock { Array($0.orphans.values) }.filter { $0.state.withLock { $0.agenda.state.sendCount > 0 } }
     }
 
-    /// Whether a timer, a send or a commit is under way that began less than `time` ago.
-    func isWorking(atMost time: Duration) -> Bool {
-        if deliveries.isOn { return false }
-        if activities.isWorking(atMost: time) { return true }
+    /// A timer, a send, an activity or a commit that is under way, and began less than `time` ago.
+    func work(atMost time: Duration) -> String? {
+        if deliveries.isOn { return nil }
         let running = calls.table.instances().compactMap { $0.owner.shownHub == hub ? $0.info.record : nil }
-        return (running + state.withLock { $0.orphans.values }).contains { $0.isWorking(atMost: time) }
+        let work = (running + state.withLock { $0.orphans.values }).compactMap { $0.work(atMost: time) }.min()
+        return work ?? (activities.isWorking(atMost: time) ? "an activity is under way" : nil)
     }
 
     /// The hub ends on this node.
@@ -206,6 +206,10 @@ extension Records: RecordKeeper {
                     "an idempotency key is forgotten before its time: raise keyRetention", metadata: metadata)
             }
         }
+        if let name = warnings.loopingTimer {
+            let mend = "schedule it for a later time than the one that it fires for, or with every:"
+            log("a timer keeps setting itself for a time that has come", instance.child, ["timer": name, "mend": mend])
+        }
         guard let name = warnings.unchangedTimers.first, unchangedTimers.admits(at: Clock.elapsed()) else { return }
         logger.warning(
             "a timer keeps its old period, because a method may have set it: schedule it in a method to change it",
@@ -268,9 +272,12 @@ extension Records {
                 state.blocks += blocks
                 return state.admit(timer)
             }
-            if isDue { error = await call(timer, method, in: instance, at: began) }
+            let ticks = CalendarRule.ticks(of: timer, at: began)
+            if isDue { error = await call(timer, method, in: instance, missedTicks: ticks.missed) }
             let end = wall
-            failed = record.state.withLock { $0.agenda.fired(timer, error: error, began: began, at: end) }
+            failed = record.state.withLock {
+                $0.agenda.fired(timer, error: error, began: began, next: ticks.next, at: end)
+            }
             record.release(blocks)
         }
         if !isRun { record.change { $0.agenda.notFired(timer.name, at: Clock.elapsed()) } }
@@ -282,11 +289,11 @@ extension Records {
     }
 
     /// - Returns: the text of its error.
-    private func call(_ timer: KeptTimer, _ method: MethodPlan, in instance: Instance, at wall: WallTime) async
+    private func call(_ timer: KeptTimer, _ method: MethodPlan, in instance: Instance, missedTicks: Int) async
         -> String?
     {
         let call = OnceCall(
-            "\(timer.name)@\(timer.due)", in: instance.info, missedTicks: timer.missedTicks(at: wall))
+            "\(timer.name)@\(timer.due)", in: instance.info, missedTicks: missedTicks)
         do {
             try await OnceCall.$current.withValue(call) {
                 try await calls.server.invoke(method, on: instance, bytes: timer.call.arguments)

@@ -9,7 +9,7 @@ extension Hub {
     package var unfinishedWork: String? {
         guard let version = node.view?.version, runtime.isInformed else { return "it is synchronizing" }
         if let work = runtime.driver.look({ $0.unfinishedWork(inView: version) }) { return work }
-        if runtime.handler.records.isWorking(atMost: Limits.shortestSleep) { return "a timer or a send is under way" }
+        if let work = runtime.handler.records.work(atMost: Limits.shortestSleep) { return work }
         return node.instances.hasEnded(id) ? nil : "an instance is starting or ending"
     }
 
@@ -22,6 +22,8 @@ extension Hub {
 
     /// The epoch of the child's instance on this node; `nil` if it has none that takes calls.
     package func epoch(ofInstance child: ChildID) -> Epoch? { instance(child)?.epoch }
+
+    package func defersMoves(_ child: ChildID) -> Bool { runtime.driver.look { $0.defersMoves(child) } }
 
     /// Whether the child's instance on this node is running a turn.
     package func isInTurn(_ child: ChildID) -> Bool { instance(child)?.isBusy ?? false }

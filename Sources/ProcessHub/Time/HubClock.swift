@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import Foundation
 internal import HubCore
 
 /// The clock for your own code in a process: the wall clock in production, and one that a test cluster advances.
@@ -14,6 +15,15 @@ public struct HubClock: _Concurrency.Clock, Sendable {
 
         /// Creates an instant from the time since the start of 1970 in UTC.
         public init(since1970: Duration) { self.since1970 = since1970 }
+
+        /// Creates the instant of a date, to the microsecond. A date that is not a number counts as 1970.
+        public init(_ date: Date) {
+            let microseconds = (date.timeIntervalSince1970 * 1e6).rounded()
+            since1970 = .microseconds(microseconds.isNaN ? 0 : Int64(min(max(microseconds, -9e18), 9e18)))
+        }
+
+        /// This instant as a `Date`.
+        public var date: Date { Date(timeIntervalSince1970: since1970 / .seconds(1)) }
 
         public func advanced(by duration: Duration) -> Instant { Instant(since1970: since1970 + duration) }
 
@@ -34,6 +44,9 @@ public struct HubClock: _Concurrency.Clock, Sendable {
 
     /// The system's wall-clock time, or the test cluster's time in a test cluster.
     public var now: Instant { hand?.clock.now ?? Instant(since1970: .nanoseconds(Clock.wallNanoseconds())) }
+
+    /// ``now`` as a `Date`. Use it instead of `Date()`, which a test cannot advance.
+    public var date: Date { now.date }
 
     /// One microsecond.
     public var minimumResolution: Duration { .microseconds(1) }

@@ -133,9 +133,12 @@ final class ProcessRecord: Sendable {
 
     var child: ChildID? { state.withLock { $0.home?.id.child } }
 
-    /// Whether something is under way that began less than `time` ago.
-    func isWorking(atMost time: Duration) -> Bool {
-        state.withLock { $0.agenda.isWorking && $0.lastWork.duration(to: Clock.elapsed()) < time }
+    /// What is under way and began less than `time` ago.
+    func work(atMost time: Duration) -> String? {
+        state.withLock { state in
+            guard state.agenda.isWorking, state.lastWork.duration(to: Clock.elapsed()) < time else { return nil }
+            return "\(state.home?.id.child ?? "") is busy with \(state.agenda.work)"
+        }
     }
 }
 

@@ -34,12 +34,16 @@ package struct ProcessStall: Codable, Hashable, Sendable {
     package var hub: String
     package var id: String
     package var node: String
-    /// `start` or `commit`.
+    /// `start`, `commit` or `move`.
     package var work: String
     package var seconds: Int
     package var awaited: String
 
-    package var text: String { "It has been unable to \(work) on \(node) for \(seconds) s: it waits for \(awaited)." }
+    package var text: String {
+        work == Stall.Work.move.rawValue
+            ? "It has deferred its move from \(node) for \(seconds) s, which waits for \(awaited)."
+            : "It has been unable to \(work) on \(node) for \(seconds) s: it waits for \(awaited)."
+    }
 }
 
 /// A member that was declared dead and has not returned.

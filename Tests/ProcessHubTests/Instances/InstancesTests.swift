@@ -232,7 +232,8 @@ struct InstancesTests {
                     case .ended(let one, let reason): ["ended \(one.child), \(reason)"]
                     case .outdated(let one, _): ["outdated \(one.child)"]
                     case .slept(let one): ["slept \(one.child)"]
-                    case .waits, .confirmed, .letGo, .made, .took, .sealed, .notSealed, .stopEnded: ["unexpected"]
+                    case .waits, .confirmed, .letGo, .defersMoves, .made, .took, .sealed, .notSealed, .stopEnded:
+                        ["unexpected"]
                     }
                 reports.withLock { $0 += texts }
             }

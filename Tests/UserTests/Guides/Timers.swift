@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import Foundation
 import HubTesting
 import ProcessHub
 import TestSupport
@@ -36,6 +37,12 @@ enum TimersGuide {
         }
 
         distributed func report() { hours += 1 + context.missedTicks }
+        // Doc: end
+
+        // Doc: Timers.md
+        distributed func subscribe(in zone: TimeZone) async throws {
+            try await schedule("digest", every: DateComponents(hour: 9), in: zone) { try await $0.report() }
+        }
         // Doc: end
 
         func prepareHandoverState() -> Int { hours }
