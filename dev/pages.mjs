@@ -36,7 +36,7 @@ async function open(user) {
     await tab.run(() => {
         const online = document.querySelector("#online");
         new MutationObserver(() => window.lists.push(online.textContent)).observe(online, { childList: true });
-        window.lists = [];
+        window.lists = [online.textContent];
     });
     tabs.push(Object.assign(tab, { user }));
 }

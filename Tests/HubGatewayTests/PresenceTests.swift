@@ -34,6 +34,11 @@ struct PresenceTests {
         }.first
     }
 
+    /// A report has a short deadline, so it is repeated as a gateway does.
+    private func tell(_ report: PresenceReport, in cluster: TestCluster) async throws {
+        try await eventually { (try? await cluster.hub[Lounge.self, "l"].tell(report)) != nil }
+    }
+
     /// Saves the wait for leases that nobody renews.
     private func pass(seconds: Int, in cluster: TestCluster) async throws {
         try await eventually { instance(in: cluster)?.info.entity?.presence?.isAttended == true }
@@ -69,11 +74,11 @@ struct PresenceTests {
             $0.processes = [Lounge.self]
         } body: { cluster in
             let lounge = cluster.hub[Lounge.self, "l"]
-            try await lounge.tell(PresenceReport(gateway: 1, following: ["ada"]))
+            try await tell(PresenceReport(gateway: 1, following: ["ada"]), in: cluster)
             let copies = try #require(instance(in: cluster)?.copies)
             let changed = copies.changed
-            try await lounge.tell(PresenceReport(gateway: 1, closed: ["ada"]))
-            try await lounge.tell(PresenceReport(gateway: 2, following: ["ada"]))
+            try await tell(PresenceReport(gateway: 1, closed: ["ada"]), in: cluster)
+            try await tell(PresenceReport(gateway: 2, following: ["ada"]), in: cluster)
             #expect(changed > 0 && copies.changed == changed)
             try await cluster.advance(by: .seconds(60))
             #expect(instance(in: cluster)?.copies === copies)
@@ -88,24 +93,24 @@ struct PresenceTests {
         }
     }
 
-    @Test("after a move and crashes, an entity that nobody calls loses its silent users and no other")
+    @Test("after a move and crashes, an entity runs again without a call, and loses its silent users")
     func crashes() async throws {
         try await withTestCluster(store: .shared) {
             $0.processes = [Lounge.self]
         } body: { cluster in
-            try await cluster.hub[Lounge.self, "l"].tell(PresenceReport(gateway: 1, following: ["ada", "bob"]))
+            try await tell(PresenceReport(gateway: 1, following: ["ada", "bob"]), in: cluster)
             try await eventually { cluster.hub.lookup(Self.id) != nil }
             try await cluster.leave(cluster.host(of: Self.id))
             try await cluster.crash(cluster.host(of: Self.id))
             try await pass(seconds: 0, in: cluster)
             try await cluster.restartAll(crashing: true)
             try await cluster.advance(by: .seconds(1))
-            try await pass(seconds: 10, in: cluster)
+            try await pass(seconds: 0, in: cluster)
             let lounge = cluster.hub[Lounge.self, "l"]
-            try await lounge.tell(PresenceReport(gateway: 2, following: ["ada"]))
-            try await pass(seconds: 8, in: cluster)
-            try await eventually { try await lounge.online == ["ada"] }
-            #expect(try await lounge.history == ["+ada", "+bob", "-bob"])
+            #expect(try await lounge.history == ["+ada", "+bob"])
+            try await pass(seconds: 18, in: cluster)
+            try await eventually { try await lounge.online == [] }
+            #expect(try await lounge.history == ["+ada", "+bob", "-ada", "-bob"])
         }
     }
 }

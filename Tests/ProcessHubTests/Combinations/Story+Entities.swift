@@ -86,7 +86,8 @@ extension Story {
     /// Two gateways report the same user.
     private func attendRoom() async throws {
         for gateway: UInt64 in [1, 2] {
-            try await hub[StoryRoom.self, "r"].tell(PresenceReport(gateway: gateway, following: ["ada"]))
+            let report = PresenceReport(gateway: gateway, following: ["ada"])
+            try await eventually { (try? await hub[StoryRoom.self, "r"].tell(report)) != nil }
         }
         let room = hub[StoryRoom.self, "r"]
         let summary = try await room.summary
