@@ -145,6 +145,19 @@ const steps = {
         assert.equal((await fetch(new URL("v1/node/cordon", page), { method: "POST", headers })).status, 403);
     },
 
+    async "entities are listed, and one shows its state"(browser) {
+        const kind = (await ask("GET", "v1/kinds")).kinds.find(({ fields }) => fields);
+        const query = kind && new URLSearchParams({ kind: kind.name, hub: kind.hub, limit: 1 });
+        const [entity] = kind ? (await ask("GET", `v1/entities?${query}`)).entities : [];
+        await browser.goto(`${page.href}?view=entities`);
+        await browser.until("the list", () => /entit/.test(document.querySelector("#query-status").textContent));
+        if (!entity) return console.log("  (there is no entity)");
+        await tabTo(browser, entity.key);
+        await press(browser, "Enter");
+        await browser.until("its state", () => document.querySelector("#process-state").textContent);
+        await press(browser, "Escape");
+    },
+
     async "it fits each screen, in the dark too"(browser) {
         await browser.goto(page.href);
         await browser.until("the graphs", () => document.querySelectorAll("#graphs figure").length > 0);
