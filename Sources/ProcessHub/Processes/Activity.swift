@@ -7,17 +7,8 @@ internal import Synchronization
 
 /// Work outside the cluster, such as a payment or a mail, that a process has done after its call is saved.
 ///
-/// ```swift
-/// struct Charge: Activity {
-///     var cents: Int
-///     func run(_ context: ActivityContext) async throws -> Receipt {
-///         try await context.dependency(Bank.self).charge(cents, key: context.key)
-///     }
-/// }
-/// ```
-///
 /// List its type in ``HubConfiguration/activities``. Its properties are saved with the process's state. See
-/// <doc:Activities>.
+/// <doc:CallingOutsideServices>.
 public protocol Activity: Codable, Sendable {
     /// What ``run(_:)`` returns. It must be `Codable` or `Void`.
     associatedtype Output: Sendable = Void
@@ -98,10 +89,6 @@ extension HubProcess {
     public func perform(_ activity: some Activity) async throws -> String { try keep(activity, then: nil) }
 
     /// Has an activity run like ``perform(_:)``, and one of this process's own methods called once with its end.
-    ///
-    /// ```swift
-    /// try await perform(Charge(cents: 900)) { try await $0.charged($1) }
-    /// ```
     ///
     /// - Parameters:
     ///   - activity: the work.

@@ -40,10 +40,6 @@ extension HubProcess {
 
     /// Has the process call one of its own methods whenever the clocks of a time zone match some date components.
     ///
-    /// ```swift
-    /// try await schedule("digest", every: DateComponents(hour: 9), in: berlin) { try await $0.digest() }
-    /// ```
-    ///
     /// It fires once on the days on which the clocks change. See <doc:Timers>.
     ///
     /// - Parameters:

@@ -54,8 +54,13 @@ extension Records {
     }
 
     func estate(of child: ChildID, by end: Instant?) async throws(HubError) -> LibraryState {
-        try await savedRecord(
+        var estate = try await savedRecord(
             of: child.heir, within: end.map { Clock.elapsed().duration(to: $0) } ?? calls.callDeadline)
+        // An heir that has no store and no other node for a replica saves nothing.
+        if !hasStore, let own = instance(of: child.heir)?.info.record?.state.withLock({ $0.agenda.state }) {
+            estate.merge(own)
+        }
+        return estate
     }
 
     func inherit(into record: ProcessRecord, of instance: Instance, always: Bool, by end: Instant?)

@@ -160,6 +160,18 @@ struct DebtTests {
         }
     }
 
+    @Test("a process's keys outlive its own stop when no other node is left for a replica")
+    func loneHost() async throws {
+        try await withTestCluster(nodes: 1) {
+            ($0.processes, $0.redundancy) = ([Kiosk.self], .replicated(2))
+        } body: { cluster in
+            _ = try await cluster.kiosk("cart").take(7)
+            for _ in 1...2 {
+                #expect(try await withIdempotencyKey("out") { try await cluster.kiosk("cart").checkOut() } == [7])
+            }
+        }
+    }
+
     @Test("a repeat right after the stop gets the first answer, and the heir sleeps and ends by itself")
     func heirEnds() async throws {
         try await Keeping.sharedStore.run([Kiosk.self]) { cluster in
