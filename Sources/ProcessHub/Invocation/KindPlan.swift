@@ -88,7 +88,7 @@ final class KindPlan: Sendable {
         methods = Dictionary(uniqueKeysWithValues: plans.map { ($0.name, $0) })
         reportMethod = MethodPlan(kind: kind, name: ActivityReport.method, identifier: "", isIdempotent: true) {
             _, _, _, _ in
-            throw CallRefused(error: HubError(.unknownMethod, "\(kind) has no such method", outcome: .notExecuted))
+            throw HubError(.unknownMethod, "\(kind) has no such method", outcome: .notExecuted)
         }
     }
 

@@ -6,28 +6,10 @@ import ProcessHub
 import TestSupport
 import Testing
 
-distributed actor RoundGame: Entity {
-    struct State: Codable { var isPlaying = false }
-    var state = State()
-
-    // Doc: StateHandover.md
-    distributed func startRound() {
-        state.isPlaying = true
-        context.deferMoves(atMost: .seconds(120))
-    }
-
-    distributed func endRound() {
-        state.isPlaying = false
-        context.allowMoves()
-    }
-    // Doc: end
-
-    distributed func hurry() { context.deferMoves(atMost: .milliseconds(50)) }
-    distributed func isPlaying() -> Bool { state.isPlaying }
-}
-
 @Suite("Deferred moves", .live)
 struct DeferredMoveTests {
+    typealias RoundGame = StateHandoverGuide.RoundGame
+
     @Test("a drain waits for a process until it is ready or its limit has passed, and never beyond its own deadline")
     func drain() async throws {
         try await withTestCluster(nodes: 2, store: .shared, configure: { $0.processes = [RoundGame.self] }) { cluster in

@@ -26,6 +26,26 @@ enum StateHandoverGuide {
         return hub
     }
 
+    distributed actor RoundGame: Entity {
+        struct State: Codable { var isPlaying = false }
+        var state = State()
+
+        // Doc: StateHandover.md
+        distributed func startRound() {
+            state.isPlaying = true
+            context.deferMoves(atMost: .seconds(120))
+        }
+
+        distributed func endRound() {
+            state.isPlaying = false
+            context.allowMoves()
+        }
+        // Doc: end
+
+        distributed func hurry() { context.deferMoves(atMost: .milliseconds(50)) }
+        distributed func isPlaying() -> Bool { state.isPlaying }
+    }
+
     distributed actor Poll: Handover {
         private var votes: [String: Int] = [:]
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
