@@ -28,7 +28,6 @@ extension HubProcess {
     }
 
     /// Has the process call one of its own methods at a date, as it does at an instant of ``ProcessContext/clock``.
-    @_disfavoredOverload
     public func schedule<T>(
         _ name: String, at date: Date, deadline: Duration? = nil, _ call: @Sendable (Self) async throws -> T
     ) async throws {

@@ -28,9 +28,9 @@ struct TestingYourProcessesTests {
     }
     // Doc: end
 
-    typealias Bank = ActivitiesGuide.Bank
-    typealias Charge = ActivitiesGuide.Charge
-    typealias Invoice = ActivitiesGuide.Invoice
+    typealias Bank = OutsideServicesGuide.Bank
+    typealias Charge = OutsideServicesGuide.Charge
+    typealias Invoice = OutsideServicesGuide.Invoice
 
     // Doc: TestingYourProcesses.md
     actor FakeBank: Bank {

@@ -62,7 +62,7 @@ struct CrashAtEverySaveTests {
     }
 
     /// Ignores the key, as if the activity did not pass it on.
-    private struct KeylessBank: ActivitiesGuide.Bank {
+    private struct KeylessBank: OutsideServicesGuide.Bank {
         let charges = Logbook()
 
         func charge(_ cents: Int, key _: String) -> String {
@@ -77,10 +77,10 @@ struct CrashAtEverySaveTests {
             try await withCrashAtEverySave(logger: Logbook().logger) {
                 let bank = KeylessBank()
                 try await withTestCluster(nodes: 1, store: .shared) {
-                    ActivitiesGuide.configure(&$0, bank: bank)
+                    OutsideServicesGuide.configure(&$0, bank: bank)
                 } body: { cluster in
                     try await withIdempotencyKey("k") {
-                        try await cluster.hub[ActivitiesGuide.Invoice.self, "i"].pay(9)
+                        try await cluster.hub[OutsideServicesGuide.Invoice.self, "i"].pay(9)
                     }
                     try await cluster.advance(by: .seconds(60))
                     #expect(!bank.charges.lines.isEmpty)
