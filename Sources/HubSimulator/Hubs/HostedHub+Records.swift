@@ -58,7 +58,9 @@ extension HostedHub {
         settings.isHeir = child.kind == .heir
         settings.keys = settings.isHeir ? ofHeir : world.plan.conditions.hubs.keys
         if world.isRecommended { (settings.kind, settings.expiry) = (child.kind, world.expiry(of: child.id)) }
-        if world.plan.conditions.hubs.hasActivities { settings.activities = ActivityLedger.terms }
+        if world.plan.conditions.hubs.hasActivities {
+            (settings.activities, settings.kind) = (ActivityLedger.terms, child.kind)
+        }
         var agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
         if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
         let isJournaled = !world.isRecommended || (!child.id.isSystem && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)

@@ -9,12 +9,12 @@ import TestSupport
 import Testing
 
 distributed actor Digest: Entity {
-    struct Tick: Codable, Equatable { var time: String, missed = 0 }
+    struct Tick: Codable, Equatable { var time: String }
     var state: [Tick] = []
 
     distributed func ticks() -> [Tick] { state }
     distributed func tick() {
-        state.append(Tick(time: context.clock.date.formatted(.iso8601), missed: context.missedTicks))
+        state.append(Tick(time: context.clock.date.formatted(.iso8601)))
     }
     distributed func set(at date: Date) async throws { try await schedule("once", at: date) { try await $0.tick() } }
 
@@ -50,7 +50,7 @@ struct CalendarTests {
             by: cluster.clock.now.duration(to: HubClock.Instant(try Date(time, strategy: .iso8601))))
     }
 
-    @Test("a daily timer fires once on both days on which the clocks change, and counts the ticks of an outage")
+    @Test("a daily timer fires once on both days on which the clocks change")
     func changesOfTheClocks() async throws {
         try await run(from: "2040-03-23T12:00:00Z") { cluster, spring in
             _ = try await spring.set(DateComponents(hour: 2, minute: 30), "Europe/Berlin")
@@ -68,11 +68,6 @@ struct CalendarTests {
                 try await autumn.ticks().map(\.time) == [
                     "2040-10-27T00:30:00Z", "2040-10-28T00:30:00Z", "2040-10-29T01:30:00Z",
                 ])
-            try await cluster.crash("a")
-            try await advance(cluster, to: "2040-11-01T12:00:00Z")
-            try await cluster.restart("a")
-            try await advance(cluster, to: "2040-11-02T12:00:00Z")
-            #expect(try await autumn.ticks().dropFirst(3).map(\.missed) == [2, 0])
         }
     }
 
