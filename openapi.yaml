@@ -578,9 +578,9 @@ paths:
       summary: A page of the entities of a kind, awake or asleep; the read-only token gets only their keys, by key
       operationId: findEntities
       parameters:
-        - {$ref: "#/components/parameters/entityKind"}
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
         - {$ref: "#/components/parameters/hub"}
-        - {$ref: "#/components/parameters/where"}
+        - {name: where, in: query, description: 'Conditions, which need the full token. Each is a field, one of `=`, `!=`, `<`, `<=`, `>`, `>=` or `~` for contains, and a value without quotes. Dates are ISO 8601. In an optional field `null` is no value, and `"null"` is that text.', schema: {type: array, items: {type: string}, examples: [["user=ada", "total>=100"]]}}
         - {name: sort, in: query, description: The field to sort by instead of the key, schema: {type: string}}
         - {name: order, in: query, description: The direction of `sort`, schema: {type: string, enum: [ascending, descending], default: ascending}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -618,9 +618,9 @@ paths:
       summary: The number of entities of a kind that meet the conditions
       operationId: countEntities
       parameters:
-        - {$ref: "#/components/parameters/entityKind"}
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
         - {$ref: "#/components/parameters/hub"}
-        - {$ref: "#/components/parameters/where"}
+        - {name: where, in: query, description: As for `/v1/entities`, schema: {type: array, items: {type: string}, examples: [["user=ada", "total>=100"]]}}
       responses:
         "200":
           description: The number
@@ -1002,18 +1002,6 @@ components:
       in: query
       description: Needed only where several hubs may be meant
       schema: {type: string}
-    entityKind:
-      name: kind
-      in: query
-      required: true
-      schema: {type: string, minLength: 1, examples: [Order]}
-    where:
-      name: where
-      in: query
-      description: |
-        Conditions, which need the full token. Each is a field, one of `=`, `!=`, `<`, `<=`, `>`, `>=` or `~` for contains, and a
-        value without quotes. Dates are ISO 8601. In an optional field `null` is no value, and `"null"` is that text.
-      schema: {type: array, items: {type: string}, examples: [["user=ada", "total>=100"]]}
   requestBodies:
     Drain:
       content:

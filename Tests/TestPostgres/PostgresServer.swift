@@ -172,6 +172,8 @@ extension PostgresServer {
     private static func options(port: Int, _ more: [String]) -> [String] {
         let usual = [
             "listen_addresses=127.0.0.1", "port=\(port)", "unix_socket_directories=", "dynamic_shared_memory_type=mmap",
+            // The tests that share a server run side by side, and each of their nodes has a pool.
+            "max_connections=300",
         ]
         return (usual + more).flatMap { ["-c", $0] }
     }
