@@ -115,7 +115,7 @@ struct RecordEdgeTests {
     }
 
     @Test(
-        "a process that stops itself takes no more calls, and ends only after its last send",
+        "a process that stops itself takes no more calls, and all its sends arrive in order",
         arguments: Keeping.allCases, [false, true])
     func sendsBeforeStop(keeping: Keeping, crashes: Bool) async throws {
         let log = Logbook()
@@ -129,11 +129,12 @@ struct RecordEdgeTests {
                     try await cluster.hub.process("one", as: Purse.self).take(1)
                 }
             }
-            // Its outcome is unknown if the deadline passes while a refusal is on its way.
-            #expect(late?.code == .deadlineExceeded)
+            // After a real second without a delivery, the heir takes the sends and the process ends.
+            #expect([.deadlineExceeded, .processStopped, .unknownProcess].contains(late?.code))
             try await GuideCluster.until {
                 try await cluster.advance(by: .seconds(60))
-                return cluster.hub.lookup("one") == nil
+                let credits = try await cluster.hub.process("two", as: Purse.self).credits()
+                return cluster.hub.lookup("one") == nil && credits.count >= 3
             }
             #expect(try await cluster.hub.process("two", as: Purse.self).credits() == [1, 2, 3])
             #expect(log.lines.count == 1)
@@ -150,7 +151,8 @@ struct RecordEdgeTests {
             if crashes { try await cluster.failOver("one") } else { try await cluster.move("one") }
             try await GuideCluster.until {
                 try await cluster.advance(by: .seconds(60))
-                return cluster.hub.lookup("one") == nil
+                let credits = try await cluster.hub.process("two", as: Purse.self).credits()
+                return cluster.hub.lookup("one") == nil && credits.count >= 3
             }
             #expect(try await cluster.hub.process("two", as: Purse.self).credits() == [1, 2, 3])
         }
