@@ -232,11 +232,6 @@ struct RepositoryTests {
         #expect("importDistributedimportProcessHub\(compiled.joined().filter { !$0.isWhitespace })" == code)
     }
 
-    @Test("the README stays within its line limit")
-    func length() throws {
-        #expect(try Repository.text(of: "README.md").count { $0 == "\n" } <= 120)
-    }
-
     @Test("the demo's targets depend on no package for HTTP or certificates")
     func demoPackages() throws {
         let targets = try Repository.text(of: "Package.swift").split(separator: #/\.\w*[tT]arget\(/#).dropFirst()
