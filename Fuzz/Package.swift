@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // A package of its own: a libFuzzer target has no `main`, so no ordinary build can link it. The sources under test are
-// linked in, since what is fuzzed is visible inside a package only. Run with `dev/fuzz.sh`.
+// linked in, since what is fuzzed is visible inside a package only. Run with `dev/long/fuzz.sh`.
 
 import PackageDescription
 

@@ -9,7 +9,7 @@ enum Engine: Sendable {
     case etcd(EtcdServer)
     case postgres(PostgresServer)
 
-    /// Chosen by dev/etcd.sh.
+    /// Chosen by dev/nodes/etcd.sh.
     static let isPostgres = ProcessInfo.processInfo.environment["ENGINE"] == "postgres"
     static var isInstalled: Bool { isPostgres ? PostgresServer.isInstalled : EtcdServer.isInstalled }
 

@@ -89,7 +89,7 @@ final class Faults: Sendable {
         try await caller.node.run { [self] in
             let started = caller.start(Hub.writers, options: .init(existing: .keep))
             EtcdProgram.say("\(try await started.result.ids.count) writers run")
-            if network == nil { EtcdProgram.say("no splits: they need a network namespace, see dev/engine.sh") }
+            if network == nil { EtcdProgram.say("no splits: they need a network namespace, see dev/nodes/etcd.sh") }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 defer { isOver.store(true, ordering: .relaxed) }
                 for number in 0..<8 { group.addTask { await self.call(number) } }

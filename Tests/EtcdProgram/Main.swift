@@ -6,7 +6,7 @@ internal import HubPostgres
 internal import Logging
 internal import ProcessHub
 
-/// What dev/etcd.sh runs: fault injection and timings for nodes that use etcd or PostgreSQL.
+/// What dev/nodes/etcd.sh runs: fault injection and timings for nodes that use etcd or PostgreSQL.
 ///
 /// `etcd-program faults MINUTES [SEED] [FAULT…]` and `etcd-program costs [CHILDREN]` start the engine and the nodes. Each node
 /// is a separate process, `etcd-program node …`.

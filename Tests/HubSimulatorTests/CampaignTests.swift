@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Campaign", .serialized, .computing)
 struct CampaignTests {
-    /// `dev/simulate.sh regressions` runs the other profiles, with an optimised build.
+    /// `dev/long/simulate.sh regressions` runs the other profiles, with an optimised build.
     @Test(
         "sample seeds for each type of fault keep every promise",
         arguments: Thorough.extent(Profile.allCases, otherwise: [.partitions, .forks]))

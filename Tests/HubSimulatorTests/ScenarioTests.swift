@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Scenario", .serialized, .computing)
 struct ScenarioTests {
-    /// `dev/simulate.sh regressions` runs all, with an optimised build.
+    /// `dev/long/simulate.sh regressions` runs all, with an optimised build.
     private static let quick = ["crash.txt", "split-and-heal.txt", "hub-node-joins.txt", "hub-full-restart.txt"]
 
     @Test("every scenario is well formed, and meets its expectations", arguments: SimulationFiles.scenarios)

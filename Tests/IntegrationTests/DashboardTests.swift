@@ -13,7 +13,7 @@ import Testing
 
 @testable import phub
 
-/// What a browser and Prometheus get of a node. `dev/dashboard.mjs` uses the page as people do.
+/// What a browser and Prometheus get of a node. `dev/browser/dashboard.mjs` uses the page as people do.
 @Suite("Dashboard", .live)
 struct DashboardTests {
     private static let folder = "Sources/HubAdmin/Dashboard"

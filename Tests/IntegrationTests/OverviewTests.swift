@@ -13,7 +13,7 @@ import Testing
 
 @testable import phub
 
-/// What an operator learns from any one node. `dev/bad-night.mjs` does the same in a browser.
+/// What an operator learns from any one node. `dev/browser/bad-night.mjs` does the same in a browser.
 @Suite("Overview", .live)
 struct OverviewTests {
     private func overview(_ cluster: AdminCluster) async throws -> OverviewAnswer {

@@ -4,7 +4,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// One seed, one trace, to the byte, in processes of their own; `dev/simulate.sh same` compares builds too.
+/// One seed, one trace, to the byte, in processes of their own; `dev/long/simulate.sh same` compares builds too.
 @Suite("Traces", .live)
 struct TraceTests {
     private static let simulator = BuiltProgram.url(of: "phub-sim")

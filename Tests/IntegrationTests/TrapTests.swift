@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 #if os(Linux)
-    /// Programs whose processes trap or block, as their operator sees them. `dev/traps.mjs` has the long stories.
+    /// Programs whose processes trap or block, as their operator sees them. `dev/nodes/traps.mjs` has the long stories.
     @Suite("Traps", .live)
     struct TrapTests {
         @Test("a trap is blamed on its process, and its node hands the others over before it crashes")

@@ -6,7 +6,8 @@ internal import Logging
 internal import ProcessHub
 internal import TestPostgres
 
-/// What dev/day.sh runs. The program is the node that lasts all day, and starts two more as `shop-program node …`.
+/// What dev/nodes/day.sh runs. The program is the node that lasts all day, and starts two more as `shop-program node
+/// …`.
 @main
 struct ShopProgram {
     static func main() async throws {

@@ -9,7 +9,7 @@ public final class EtcdServer: Sendable {
     public static let program = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
         .map { URL(filePath: "\($0)/etcd") }.first { FileManager.default.isExecutableFile(atPath: $0.path) }
     public static var isInstalled: Bool { program != nil }
-    /// Whether tests that are about something else have etcd grant ownership too: see dev/etcd.sh.
+    /// Whether tests that are about something else have etcd grant ownership too: see dev/nodes/etcd.sh.
     public static let isForAllClusters = ProcessInfo.processInfo.environment["TESTS_ON_ETCD"] == "1"
 
     public struct Fault: Error, CustomStringConvertible {

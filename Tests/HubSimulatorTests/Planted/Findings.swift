@@ -2,7 +2,8 @@
 
 @testable import HubSimulator
 
-/// Where planted bugs show within a few seeds. Those that are missing take more: `dev/simulate.sh planted` looks for all.
+/// Where planted bugs show within a few seeds. Those that are missing take more: `dev/long/simulate.sh planted` looks
+/// for all.
 enum Findings {
     static let worlds: [PlantedBug: SmallWorld] = [
         .timersBeforeMessages: SmallWorld(profile: .pausing, nodes: 4, seed: 16),

@@ -2,7 +2,7 @@
 
 import Foundation
 
-/// What `dev/simulate.sh planted` asks for: which planted bugs, and by which seeds.
+/// What `dev/long/simulate.sh planted` asks for: which planted bugs, and by which seeds.
 enum PlantedHunt {
     private static let wanted = ProcessInfo.processInfo.environment
 

@@ -5,7 +5,7 @@ import HubCore
 @testable import HubSimulator
 
 /// A world of few nodes and seconds with the sort of trouble in which one planted bug shows soon. The suite looks there;
-/// `dev/simulate.sh planted` looks in worlds that draw everything.
+/// `dev/long/simulate.sh planted` looks in worlds that draw everything.
 struct SmallWorld {
     var profile: Profile?
     var nodes = 3

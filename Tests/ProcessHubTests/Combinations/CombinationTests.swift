@@ -5,7 +5,7 @@ import ProcessHub
 import TestSupport
 import Testing
 
-/// `dev/combinations.sh` tells the story for every pair of values.
+/// `dev/long/combinations.sh` tells the story for every pair of values.
 @Suite("Combinations")
 struct CombinationTests {
     /// The rows of the usual test run.

@@ -80,7 +80,7 @@ private final class FaultStory {
     }
 }
 
-@Suite("Random faults", .serialized, .enabled(if: Thorough.isOn, "dev/faults.sh runs them"))
+@Suite("Random faults", .serialized, .enabled(if: Thorough.isOn, "dev/long/faults.sh runs them"))
 struct RandomFaultTests {
     @Test("no acknowledged call is lost", arguments: [TestStore.none, .shared, .perNode], 0..<4)
     func story(store: TestStore, variant: Int) async throws {

@@ -4,10 +4,10 @@
 # Measures how long a process is away after `kill -9` of its node, with PostgreSQL as the store alone and as the
 # authority too. Each run leaves a few rows in the database, under a cluster name of its own.
 #
-#   dev/failover.sh PROGRAM ADDRESS [RUNS]        PROGRAM is phub, built with the trait Postgres
+#   dev/nodes/failover.sh PROGRAM ADDRESS [RUNS]        PROGRAM is phub, built with the trait Postgres
 set -euo pipefail
 
-[ $# -ge 2 ] || { echo "usage: dev/failover.sh PROGRAM ADDRESS [RUNS]" >&2; exit 64; }
+[ $# -ge 2 ] || { echo "usage: dev/nodes/failover.sh PROGRAM ADDRESS [RUNS]" >&2; exit 64; }
 phub=$1 work=$(mktemp -d)
 export PHUB_STORE=$2 PHUB_PARTITION=majority:3
 declare -A pids

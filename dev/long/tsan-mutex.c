@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Makes a contended Synchronization.Mutex visible to the thread sanitizer. dev/sanitize.sh links it into every program.
+// Makes a contended Synchronization.Mutex visible to the thread sanitizer. dev/long/sanitize.sh links it into every
+// program.
 //
 // The mutex's slow path is in an uninstrumented library, so each contended lock would be reported as a race. These two
 // functions wrap the slow path and report the acquire and the release.

@@ -4,5 +4,5 @@
 #
 #   python3 -m http.server --directory FOLDER   and http://localhost:8000/documentation/processhub
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 swift package "$@" generate-documentation --warnings-as-errors

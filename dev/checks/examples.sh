@@ -3,7 +3,7 @@
 # Builds and runs each example; each checks its own result. Arguments go to `swift build`.
 # They share a build folder so that the library is built once. Its build plan changes with each package.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 for example in Examples/*/run.sh; do
     echo "== $(dirname "$example")"
     if [[ $example == */postgres-store/* ]] && ! pkg-config --exists libpq; then

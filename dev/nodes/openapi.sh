@@ -3,10 +3,10 @@
 #
 # Tests openapi.yaml against a temporary node on 127.0.0.1. Needs schemathesis 4 (`pip install schemathesis`).
 #
-#   dev/openapi.sh [PROGRAM] [OPTIONS OF SCHEMATHESIS...]        PROGRAM is a built phub
+#   dev/nodes/openapi.sh [PROGRAM] [OPTIONS OF SCHEMATHESIS...]        PROGRAM is a built phub
 set -euo pipefail
 
-here=$(cd "$(dirname "$0")/.." && pwd)
+here=$(cd "$(dirname "$0")/../.." && pwd)
 phub=$(realpath "${1:-$here/.build/release/phub}")
 work=$(mktemp -d)
 cd "$work"

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Checks that every library product still has its released declarations, which dev/api.txt lists. It builds with all
-# traits, so it needs libpq and SQLite.
+# Checks that every library product still has its released declarations, which dev/checks/api.txt lists. It builds with
+# all traits, so it needs libpq and SQLite.
 #
-#   dev/api.sh [OPTION...]           the options go to `swift build`
-#   dev/api.sh --write [OPTION...]   if the check passes, records today's declarations as released
-#   dev/api.sh --skip-build          checks the last build, which must have had all traits
+#   dev/checks/api.sh [OPTION...]           the options go to `swift build`
+#   dev/checks/api.sh --write [OPTION...]   if the check passes, records today's declarations as released
+#   dev/checks/api.sh --skip-build          checks the last build, which must have had all traits
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 word=check
 if [ "${1:-}" = --write ]; then
     word=write
@@ -31,4 +31,4 @@ for product in $(sed -n 's/.*\.library(name: "\([^"]*\)".*/\1/p' Package.swift);
     swift symbolgraph-extract -module-name "$product" -target "$target" "${options[@]}" $exported \
         -output-dir "$graphs/$product" -minimum-access-level public -skip-synthesized-members
 done
-swift dev/api.swift "$word" "$graphs" dev/api.txt
+swift dev/checks/api.swift "$word" "$graphs" dev/checks/api.txt

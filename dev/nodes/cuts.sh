@@ -4,7 +4,7 @@
 # Injects network and process faults into real nodes in network namespaces. Needs root, ip and Node.js. A cut is an
 # iptables rule if available, otherwise a blackhole route.
 #
-#   dev/cuts.sh [NODES] [PROGRAM] [TRIAL...]   3 to 7 nodes (default 5); PROGRAM is a built phub; all trials by default
+#   dev/nodes/cuts.sh [NODES] [PROGRAM] [TRIAL...]   3 to 7 nodes (default 5); PROGRAM is a built phub; all trials by default
 #
 # views: cuts, kill -9, pauses and restarts. Views must agree 2 s after a start, leave, kill -9 or restart, and 5 s
 # after a fault heals.
@@ -17,13 +17,13 @@
 set -euo pipefail
 
 count=${1:-5}
-here=$(cd "$(dirname "$0")/.." && pwd)
+here=$(cd "$(dirname "$0")/../.." && pwd)
 phub=${2:-$here/.build/release/phub}
 [[ $count =~ ^[3-7]$ ]] || { echo "NODES: 3 to 7" >&2; exit 64; }
 [ -x "$phub" ] || { echo "$phub: build it first" >&2; exit 64; }
 trials=${*:3}
 
-source "$here/dev/namespaces.sh"
+source "$here/dev/nodes/namespaces.sh"
 failed=0
 
 start() { # node, command and its options
@@ -176,7 +176,7 @@ start_counters() {
 with_counters() { # what is about to happen
     echo "$1"
     start_counters
-    node "$here/dev/cuts.mjs" "$work" "$count" || failed=1
+    node "$here/dev/nodes/cuts.mjs" "$work" "$count" || failed=1
     began=$(millis)
 }
 
@@ -186,7 +186,7 @@ heal_and_judge() { # the sort of fault, nodes of the smaller side
     heal_all
     kill -CONT "${pids[@]}"
     echo "began $began, healed $healed" > "$work/times.log"
-    node "$here/dev/cuts.mjs" "$work" "$count" "$1" "$began" "$healed" "${@:2}" || failed=1
+    node "$here/dev/nodes/cuts.mjs" "$work" "$count" "$1" "$began" "$healed" "${@:2}" || failed=1
 }
 
 try_late() {

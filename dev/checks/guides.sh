@@ -3,9 +3,9 @@
 # Checks the guides' code as a new package would compile it: with NonisolatedNonsendingByDefault, and with Foundation and
 # Hummingbird imported into every file. It uses the modules of the last `swift test --traits Postgres,SQLite`.
 #
-#   dev/guides.sh [FOLDER]   the folder of that build, .build/debug by default
+#   dev/checks/guides.sh [FOLDER]   the folder of that build, .build/debug by default
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 build=$(realpath "${1:-.build/debug}")
 
 options=(-I "$build/Modules" -module-cache-path "$build/ModuleCache" -I "$(pkg-config --variable=includedir libpq)")

@@ -3,7 +3,7 @@
 // Lets processes trap, block, drown and deadlock on real nodes, which are restarted when they die.
 //
 //   swift build --product trap-program
-//   node dev/traps.mjs .build/debug/trap-program [STORY ...]
+//   node dev/nodes/traps.mjs .build/debug/trap-program [STORY ...]
 //
 // With `taskset -c 0` in front, everything runs on one core. The logs of a story that fails are kept; with KEEP=1, all.
 

@@ -3,9 +3,9 @@
 # Runs the tests under the thread and address sanitizers, each in its own build folder. Tests run serially, because the
 # slowdown would otherwise cause spurious timeouts. A failed expectation prints values and so reads running event loops:
 # look at failures before races.
-# Usage: dev/sanitize.sh [thread|address] [arguments of swift test…]; without a name both run.
+# Usage: dev/long/sanitize.sh [thread|address] [arguments of swift test…]; without a name both run.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 sanitizers=(thread address)
 case "${1:-}" in
@@ -16,8 +16,8 @@ thread | address)
 esac
 
 export SWIFT_BACKTRACE=enable=no
-export TSAN_OPTIONS="halt_on_error=0 exitcode=66 suppressions='$PWD/dev/tsan-suppressions.txt' ${TSAN_OPTIONS:-}"
-export ASAN_OPTIONS="detect_leaks=0 suppressions='$PWD/dev/asan-suppressions.txt' ${ASAN_OPTIONS:-}"
+export TSAN_OPTIONS="halt_on_error=0 exitcode=66 suppressions='$PWD/dev/long/tsan-suppressions.txt' ${TSAN_OPTIONS:-}"
+export ASAN_OPTIONS="detect_leaks=0 suppressions='$PWD/dev/long/asan-suppressions.txt' ${ASAN_OPTIONS:-}"
 for sanitizer in "${sanitizers[@]}"; do
     echo "== $sanitizer sanitizer"
     options=(--sanitize "$sanitizer" --scratch-path ".build-$sanitizer" --no-parallel)
@@ -27,7 +27,7 @@ for sanitizer in "${sanitizers[@]}"; do
     if [[ $sanitizer == thread && $(uname) == Linux ]]; then
         options+=(--skip 'TrapTests/stuckHandler') # This sanitizer holds signals back while a handler runs.
         mkdir -p .build-thread
-        clang -fPIC -c dev/tsan-mutex.c -o .build-thread/tsan-mutex.o
+        clang -fPIC -c dev/long/tsan-mutex.c -o .build-thread/tsan-mutex.o
         options+=(-Xlinker "$PWD/.build-thread/tsan-mutex.o")
     fi
     swift test "${options[@]}" "$@"

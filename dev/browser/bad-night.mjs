@@ -3,7 +3,7 @@
 // Gives three real nodes three faults, and checks that the dashboard and `phub top` name each: a killed node, a process that
 // fails and a hot process. Takes pictures of the healthy and of the sick cluster, then runs dashboard.mjs.
 //
-//   node dev/bad-night.mjs PROGRAM [FOLDER] [SECONDS]
+//   node dev/browser/bad-night.mjs PROGRAM [FOLDER] [SECONDS]
 //
 // PROGRAM is a built phub; pictures go to FOLDER. Each of the two phases lasts SECONDS, 12 by default.
 
@@ -19,7 +19,7 @@ import { Browser } from "./browser.mjs";
 
 const [program, folder = ".", seconds = "12"] = process.argv.slice(2);
 if (!program) {
-    console.error("usage: node dev/bad-night.mjs PROGRAM [FOLDER] [SECONDS]");
+    console.error("usage: node dev/browser/bad-night.mjs PROGRAM [FOLDER] [SECONDS]");
     process.exit(64);
 }
 const work = mkdtempSync(join(tmpdir(), "phub-night-"));

@@ -7,13 +7,13 @@
 #
 #   swift build -c release --static-swift-stdlib --traits Postgres --product phub
 #   debootstrap --variant=minbase --include=libpq5 bookworm ROOT
-#   dev/kubernetes.sh ROOT PROGRAM [NEXT]        NEXT is the program to upgrade to, the same by default
+#   dev/nodes/kubernetes.sh ROOT PROGRAM [NEXT]        NEXT is the program to upgrade to, the same by default
 set -euo pipefail
 
-[ $# -ge 2 ] || { echo "usage: dev/kubernetes.sh ROOT PROGRAM [NEXT]" >&2; exit 64; }
-here=$(cd "$(dirname "$0")/.." && pwd)
+[ $# -ge 2 ] || { echo "usage: dev/nodes/kubernetes.sh ROOT PROGRAM [NEXT]" >&2; exit 64; }
+here=$(cd "$(dirname "$0")/../.." && pwd)
 root=$(realpath "$1") program=$(realpath "$2") next=$(realpath "${3:-$2}")
-source "$here/dev/namespaces.sh"
+source "$here/dev/nodes/namespaces.sh"
 
 manifest() { sed -n "s/^ *$1/\1/p" "$here/deploy/kubernetes.yaml"; }
 user=$(sed -n 's/^USER //p' "$here/Dockerfile")

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Builds all fuzz targets and runs each from its committed corpus for the given seconds (default 30). Fails on a finding
 # and saves the input under Fuzz/.build-fuzz/findings.
-# A second argument names the one target to run, for instance: dev/fuzz.sh 60 ValueFuzz
+# A second argument names the one target to run, for instance: dev/long/fuzz.sh 60 ValueFuzz
 set -euo pipefail
-cd "$(dirname "$0")/../Fuzz"
+cd "$(dirname "$0")/../../Fuzz"
 
 seconds=${1:-30}
 declare -A corpora=([ValueFuzz]=Values [FrameFuzz]=Frames [EnvelopeFuzz]=Envelopes [PeerFuzz]=Peers [StoreFuzz]=Stores

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Compares symbol graphs with the list of what was released, and may write that list anew: called by dev/api.sh.
+// Compares symbol graphs with the list of what was released, and may write that list anew: called by dev/checks/api.sh.
 
 import Foundation
 

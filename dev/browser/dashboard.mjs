@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tries the dashboard as people use it, in a headless Chromium and by keyboard alone, and takes pictures to look at.
 //
-//   node dev/dashboard.mjs "$(phub dashboard; phub dashboard --read-only)" [FOLDER]
+//   node dev/browser/dashboard.mjs "$(phub dashboard; phub dashboard --read-only)" [FOLDER]
 //
 // The node has to run the kind counter; pictures go to FOLDER. Without the second link that one is not tried.
 // It starts processes of its own on that cluster, moves one if there are several nodes, and stops them.
@@ -12,7 +12,7 @@ import { Browser } from "./browser.mjs";
 
 const [link, readingLink] = process.argv.slice(2).join(" ").match(/https?:\/\/\S+#\S+/g) ?? [];
 if (!link) {
-    console.error('usage: node dev/dashboard.mjs "$(phub dashboard; phub dashboard --read-only)" [FOLDER]');
+    console.error('usage: node dev/browser/dashboard.mjs "$(phub dashboard; phub dashboard --read-only)" [FOLDER]');
     process.exit(64);
 }
 const folder = process.argv.length > 3 ? process.argv.at(-1) : ".";

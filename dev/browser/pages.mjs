@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Uses the page of the chat example in twelve tabs of a real browser, behind nginx with its defaults, while the nodes
 // are replaced and killed. Every message must arrive once, and the list of who is online must never be wrong for long.
-//   dev/examples.sh && node dev/pages.mjs Examples/.build/debug
+//   dev/checks/examples.sh && node dev/browser/pages.mjs Examples/.build/debug
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

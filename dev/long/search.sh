@@ -3,7 +3,7 @@
 # Explores many more event orders of calls and wakes than the suite does, in an optimised build, and lists the states
 # needed to find each planted bug. The first argument is the state count (default one million; about 30 s).
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 root=$PWD
 
 # A package of HubCore and its tests alone, so that nothing else is built.

@@ -2,7 +2,7 @@
 // Starts a node on 127.0.0.1 and sends its HTTP API 10 000 bad requests beside 600 slow clients. Calls and probes have to go on,
 // each over a new connection, as those of phub and Kubernetes are.
 //
-//   node dev/crowd.mjs PROGRAM
+//   node dev/nodes/crowd.mjs PROGRAM
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
