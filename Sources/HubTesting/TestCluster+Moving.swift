@@ -10,7 +10,7 @@ extension TestCluster {
     /// - Throws: `HubError` if the handover fails.
     func moveOn(_ child: ChildID) async throws -> Bool {
         guard let host = try? host(of: child), let source = try? worker(host), let hub = source.hub,
-            source.phase == .running, !hub.isPartitioned, let kind = hub.lookup(child)?.kind,
+            source.phase == .running, !hub.isPartitioned, let kind = hub.knownChild(child)?.kind,
             hub.type(of: kind) is any Handover.Type
         else { return true }
         let others = workers.filter {

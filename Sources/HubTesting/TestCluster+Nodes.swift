@@ -204,7 +204,7 @@ extension TestCluster {
         let (caller, configure) = state.withLock { ($0.nodes[Self.caller], $0.configure) }
         guard let caller else { throw HubError(.nodeStopped, "node \(Self.caller) has left", outcome: .notExecuted) }
         try await calls.holdingCaller {
-            await caller.hub?.stop(deadline: TestTiming.lastCalls)
+            await caller.hub?.shutDown(deadline: TestTiming.lastCalls)
             caller.runs(nil, as: nil)
             try await meet()
             try await meanwhile()

@@ -48,7 +48,7 @@ struct DemoStage: Sendable {
         file.share = 0
     }
 
-    private func writeShare() { file.share = hub.children(on: hub.node.name).count }
+    private func writeShare() { file.share = hub.knownChildren(on: hub.node.name).count }
 
     /// Starts all processes, wherever they belong, in one request.
     ///
@@ -63,11 +63,11 @@ struct DemoStage: Sendable {
     private func settle(among members: [String]) async throws {
         let end = ContinuousClock.now + .seconds(180)
         let places = zip(plan.ids, plan.owners(among: members))
-        func isAtHome(_ id: ChildID, _ owner: NodeName) -> Bool { hub.lookup(id)?.hosts.map(\.node) == [owner] }
+        func isAtHome(_ id: ChildID, _ owner: NodeName) -> Bool { hub.knownChild(id)?.hosts.map(\.node) == [owner] }
         while let (id, owner) = places.first(where: { !isAtHome($0, $1) }) {
             guard ContinuousClock.now < end else {
                 let count = places.count { !isAtHome($0, $1) }
-                let hosts = hub.lookup(id)?.hosts.map(\.description) ?? []
+                let hosts = hub.knownChild(id)?.hosts.map(\.description) ?? []
                 throw OwnProgram.Failure(
                     description: "after 3 min \(count) processes are not where they belong among \(members): "
                         + "\(id) belongs on \(owner) and runs on \(hosts)")
@@ -80,7 +80,7 @@ struct DemoStage: Sendable {
         let divider = try await hub.start(Divider.self, id: "divider", options: .init(deadline: .seconds(30)))
         try await hub.move("divider", to: node, deadline: .seconds(30))
         do {
-            return "\(try await withDeadline(.seconds(30)) { try await divider.divide(1, by: 0) })"
+            return "\(try await withCallDeadline(.seconds(30)) { try await divider.divide(1, by: 0) })"
         } catch {
             return "\(error)"
         }

@@ -21,7 +21,7 @@ struct BodyProgram {
             print("ready")
             fflush(nil)
             switch role {
-            case "calls": try await withDeadline(.seconds(3_600)) { try await idler.wait() }
+            case "calls": try await withCallDeadline(.seconds(3_600)) { try await idler.wait() }
             case "fails late":
                 try? await Task.sleep(for: .seconds(3_600))
                 throw Mishap()

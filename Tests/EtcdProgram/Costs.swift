@@ -75,7 +75,7 @@ struct Costs {
         await rows.add("\(children) starts on two nodes", all)
         kill(node.processIdentifier, SIGKILL)
         let lost = try await clock.measure {
-            while !hub.children().allSatisfy({ $0.hosts.map(\.node) == ["a"] }) {
+            while !hub.knownChildren().allSatisfy({ $0.hosts.map(\.node) == ["a"] }) {
                 try await Task.sleep(for: .milliseconds(10))
             }
         }

@@ -201,7 +201,8 @@ final class Faults: Sendable {
         let end = ContinuousClock.now + .seconds(8)
         await withDiscardingTaskGroup { group in
             for child in counters { group.addTask { await self.write(to: child) } }
-            while .now < end, !counters.contains(where: { caller.lookup($0)?.host?.node.rawValue == nodes[node].name })
+            while .now < end,
+                !counters.contains(where: { caller.knownChild($0)?.host?.node.rawValue == nodes[node].name })
             {
                 await rest(.milliseconds(1))
             }

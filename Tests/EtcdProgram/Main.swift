@@ -46,7 +46,7 @@ struct EtcdProgram {
             while true {
                 try await Task.sleep(for: .milliseconds(100))
                 // A node that is cut off has callers too.
-                let own = Hub.writers.filter { hub.lookup($0.id)?.host?.node == hub.node.name }
+                let own = Hub.writers.filter { hub.knownChild($0.id)?.host?.node == hub.node.name }
                 if let child = own.randomElement() { _ = try? await hub.write(to: child.id) }
             }
         }

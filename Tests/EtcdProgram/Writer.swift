@@ -78,7 +78,7 @@ extension Hub {
     /// Calls one of ``writers``.
     func write(to child: ChildID) async throws -> Writer.Written {
         let seen = Writer.store.epoch(of: "\(child)")
-        return try await withDeadline(.seconds(2)) {
+        return try await withCallDeadline(.seconds(2)) {
             if child.rawValue.hasPrefix("w") { return try await process(child, as: Writer.self).write(after: seen) }
             return try await process(child, as: CountingWriter.self).write(after: seen)
         }

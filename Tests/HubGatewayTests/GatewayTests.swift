@@ -72,7 +72,7 @@ struct GatewayTests {
             (form.httpMethod, form.httpBody) = ("POST", Data(add().replacing("'", with: "\"").utf8))
             form.allHTTPHeaderFields = ["Authorization": "Bearer ada", "Content-Type": "text/plain"]
             #expect(try await (URLSession.shared.data(for: form).1 as? HTTPURLResponse)?.statusCode == 415)
-            #expect(site.cluster.hub.lookup("pad") == nil)
+            #expect(site.cluster.hub.knownChild("pad") == nil)
         }
     }
 

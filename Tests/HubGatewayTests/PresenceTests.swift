@@ -99,7 +99,7 @@ struct PresenceTests {
             $0.processes = [Lounge.self]
         } body: { cluster in
             try await tell(PresenceReport(gateway: 1, following: ["ada", "bob"]), in: cluster)
-            try await eventually { cluster.hub.lookup(Self.id) != nil }
+            try await eventually { cluster.hub.knownChild(Self.id) != nil }
             try await cluster.leave(cluster.host(of: Self.id))
             try await cluster.crash(cluster.host(of: Self.id))
             try await pass(seconds: 0, in: cluster)

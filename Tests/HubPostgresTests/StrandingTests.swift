@@ -125,7 +125,7 @@ struct StrandingTests {
         }
     }
 
-    private func hosts(in cluster: TestCluster) -> [NodeName?] { ids.map { cluster.hub.lookup($0)?.host?.node } }
+    private func hosts(in cluster: TestCluster) -> [NodeName?] { ids.map { cluster.hub.knownChild($0)?.host?.node } }
 
     @Test(
         "a node that reaches its peers but not the engine hands them its processes, with their state",
@@ -147,13 +147,13 @@ struct StrandingTests {
     @Test("if no node reaches the engine, all keep their processes", arguments: Engine.installed.suffix(1))
     func keeps(engine: Engine) async throws {
         try await run(engine, store: .none) { cluster, cuts in
-            let before = ids.map { cluster.hub.lookup($0)?.host?.epoch }
+            let before = ids.map { cluster.hub.knownChild($0)?.host?.epoch }
             cuts.nodes.withLock { $0 = ["a", "b", "c"] }
             // Longer than the lease and the wait after it: nothing is to happen.
             try await Task.sleep(for: .seconds(6))
             cuts.nodes.withLock { $0 = [] }
             try await expectCounts(in: cluster)
-            #expect(ids.map { cluster.hub.lookup($0)?.host?.epoch } == before)
+            #expect(ids.map { cluster.hub.knownChild($0)?.host?.epoch } == before)
         }
     }
 

@@ -228,13 +228,13 @@
                 }
                 try await node.run {
                     let tally = try hub.process("x", as: Tally.self, orStart: .init(), idle: .seconds(60))
-                    #expect(try await withDeadline(.seconds(60)) { try await tally.add() } == count)
+                    #expect(try await withCallDeadline(.seconds(60)) { try await tally.add() } == count)
                     guard count == 2 else { return }
                     try database.execute(
                         "update process_hub_records set version = set_byte(version, 0, 127) where (part, child) = ('hub', 'x')"
                     )
                     await #expect(throws: HubError.self) {
-                        try await withDeadline(.milliseconds(300)) { try await tally.add() }
+                        try await withCallDeadline(.milliseconds(300)) { try await tally.add() }
                     }
                 }
             }

@@ -26,7 +26,7 @@ struct EntityRoutesTests {
             $0.store = store
         } _: { cluster async throws in
             for key in 10..<40 { try await cluster.hubs[0][Shelf.self, "\(key)"].add("tea") }
-            let unseen = cluster.hubs[1].children().map(\.id).filter { cluster.hubs[0].lookup($0) == nil }.map(
+            let unseen = cluster.hubs[1].knownChildren().map(\.id).filter { cluster.hubs[0].knownChild($0) == nil }.map(
                 \.rawValue)
             try #require(unseen.count >= 2)
             let listing = try await cluster.phub("ps").output

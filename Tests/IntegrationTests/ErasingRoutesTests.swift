@@ -40,11 +40,11 @@ struct ErasingRoutesTests {
                 let answer = try await cluster.send(.POST, "/v1/processes/\(path)", body, token: token)
                 #expect(answer.status == status, "\(path): \(answer)")
             }
-            #expect(hub.lookup("ann") != nil)
+            #expect(hub.knownChild("ann") != nil)
 
             #expect(try await cluster.phub("erase", "ann").output == "ann is erased\n")
             #expect(try await cluster.phub("erase", "ann", "--yes").status == 0)
-            #expect(hub.lookup("ann") == nil)
+            #expect(hub.knownChild("ann") == nil)
             let shown = try await cluster.send(.GET, "/v1/set-aside/\(letter)").text
             #expect(shown.contains("isErased") && !shown.contains("secret"), "\(shown)")
             #expect(try await cluster.phub("set-aside").output.contains("erased"))

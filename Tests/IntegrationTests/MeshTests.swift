@@ -37,7 +37,7 @@ struct MeshTests {
         }
         try await until("each of \(ids.count) children runs once, as all see it") {
             hubs.allSatisfy { hub in
-                let children = hub.children()
+                let children = hub.knownChildren()
                 return Set(children.map(\.id)) == Set(ids) && children.allSatisfy { $0.hosts.count == 1 }
             }
         }

@@ -35,7 +35,7 @@ struct OtherLanguagesTests {
                 let (status, text) = try await cluster.send(method, "/v1\(path)", body, token: token)
                 #expect(status == 403 && text.contains("missingRight") && text.contains(missing), "\(path): \(text)")
             }
-            #expect(cluster.hubs[0].children().map(\.id).sorted() == ["c", "lot"])
+            #expect(cluster.hubs[0].knownChildren().map(\.id).sorted() == ["c", "lot"])
             let kinds = try await cluster.send(.GET, "/v1/kinds", token: token).text
             #expect(kinds.contains("bid(amount:bidder:)") && !kinds.contains("highest") && !kinds.contains("counter"))
             #expect(try await cluster.phub("token", "bidder", "--call", "auction").output.contains("other rights"))
@@ -54,7 +54,7 @@ struct OtherLanguagesTests {
         } _: { cluster in
             let hub = cluster.hubs[0]
             _ = try await hub.process("c", as: Counter.self, orStart: .init(), idle: .milliseconds(50)).add(1)
-            try await until("it sleeps") { hub.lookup("c") == nil }
+            try await until("it sleeps") { hub.knownChild("c") == nil }
             let before = try await hub.stored()
             let grant = Grant(call: ["auction": ["*"]], start: ["auction"])
             let token = try ScopedToken.made("bidder", grant, in: cluster.directory).token.text
@@ -127,12 +127,12 @@ struct OtherLanguagesTests {
                 "call", "n", "increment", "--labeled", #"{"by": 2}"#, "--start", "counter", "--idle", "0.2",
                 "--start-arguments", #"{"start": 5}"#)
             #expect(called.output == "7\n")
-            try await until("it sleeps") { hub.lookup("n") == nil }
+            try await until("it sleeps") { hub.knownChild("n") == nil }
             let other = try ScopedToken.made("other", Grant(call: ["ledger": ["*"]]), in: cluster.directory).token.text
             #expect(
                 try await cluster.send(.POST, "/v1/processes/n/call", #"{"method": "value"}"#, token: other).status
                     == 403)
-            #expect(hub.lookup("n") == nil)
+            #expect(hub.knownChild("n") == nil)
             #expect(try await cluster.phub("call", "n", "value").output == "7\n")
             for (start, word) in [
                 (#"{"kind": "counter", "idle": 1}"#, "start.idle"),
@@ -145,7 +145,7 @@ struct OtherLanguagesTests {
                     .POST, "/v1/processes/m/call", #"{"method": "value", "start": \#(start)}"#)
                 #expect(answer.status == 400 && answer.text.contains(word), "\(start): \(answer)")
             }
-            #expect(hub.lookup("m") == nil)
+            #expect(hub.knownChild("m") == nil)
         }
     }
 }

@@ -189,7 +189,9 @@ struct OverviewTests {
             let slow = try await cluster.hubs[0].start(Slow.self, id: "stuck")
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for _ in 0..<6 {
-                    group.addTask { _ = try? await withDeadline(.seconds(300)) { try await slow.work(seconds: 300) } }
+                    group.addTask {
+                        _ = try? await withCallDeadline(.seconds(300)) { try await slow.work(seconds: 300) }
+                    }
                 }
                 defer { group.cancelAll() }
                 let seen = try await ask(until: { $0.queues.first?.waiting == 5 }) { try await overview(cluster) }

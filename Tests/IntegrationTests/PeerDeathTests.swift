@@ -45,7 +45,7 @@ struct PeerDeathTests {
             kill(peer.processIdentifier, SIGCONT)
             #expect(ends.acknowledged + ends.unknown + ends.absent == ends.calls)
             #expect(ends.latest < Self.latest, "the last ended after \(ends.latest)")
-            let state = try await withDeadline(.seconds(120)) { try await counter.value() }
+            let state = try await withCallDeadline(.seconds(120)) { try await counter.value() }
             #expect(ends.acknowledged <= state)
             #expect(state <= ends.acknowledged + ends.unknown)
         }
@@ -106,7 +106,7 @@ private final class Calls: Sendable {
 
     /// Waits until the calls are in full swing.
     func underWay() async throws {
-        try await withDeadline(.seconds(120)) {
+        try await withCallDeadline(.seconds(120)) {
             while try await counter.value() < 2 * Self.callers {}
         }
     }
@@ -161,7 +161,7 @@ private final class RunningPeer: Sendable {
             // A machine that has much to do lets the peer stand still, and that serves only once it knows that it is a member.
             // Until then this node may believe that nothing runs.
             let end = ContinuousClock.now + .seconds(60)
-            while (try? await withDeadline(.seconds(60)) { try await counter.value() }) == nil {
+            while (try? await withCallDeadline(.seconds(60)) { try await counter.value() }) == nil {
                 guard ContinuousClock.now < end else { throw TimedOut(description: "the counter does not answer") }
                 try await Task.sleep(for: .milliseconds(50))
             }

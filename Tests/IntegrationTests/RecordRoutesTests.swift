@@ -101,11 +101,11 @@ struct RecordRoutesTests {
             try await hub.stop("s")
 
             try await hub.process("asleep", as: Planner.self, orStart: .init(), idle: .milliseconds(100)).plan()
-            try await until("it sleeps") { hub.lookup("asleep") == nil }
+            try await until("it sleeps") { hub.knownChild("asleep") == nil }
             let shown = try JSONLine.value(
                 try await cluster.phub("lookup", "asleep", "--json").output, as: ShownProcess.self)
             #expect(shown.pending?.timers.map(\.name) == ["remind <b>"] && shown.kind == "planner" && shown.node == nil)
-            #expect(hub.lookup("asleep") == nil)
+            #expect(hub.knownChild("asleep") == nil)
         }
     }
 

@@ -46,7 +46,7 @@ final class StoredCommandsTests: Sendable {
                     41)
             }
             try await old.start(Counter.self, id: "up", .init(start: 7))
-            try await until("they sleep") { old.children().count == 1 }
+            try await until("they sleep") { old.knownChildren().count == 1 }
             let page = try await phub("ps", "--state", "asleep", "--limit", "2")
             #expect(page.contains(odd) && page.contains("continue with --after b") && !page.contains("up "))
             #expect(try await phub("lookup", "c").contains("asleep"))
@@ -59,7 +59,7 @@ final class StoredCommandsTests: Sendable {
             }
             #expect(try await phub("backup", file).contains("4 processes written"))
             #expect(try await phub("restore", file, ends: 1).contains("--overwrite"))
-            #expect(old.children().count == 1)
+            #expect(old.knownChildren().count == 1)
             #expect(try await phub("restart", "b").contains("runs again"))
             #expect(try await phub("move", "c", "old").contains("c runs"))
         }
@@ -80,7 +80,7 @@ final class StoredCommandsTests: Sendable {
         } _: { cluster in
             let hub = cluster.hubs[0]
             _ = try await hub.process("c", as: Counter.self, orStart: .init(), idle: .milliseconds(50)).add(41)
-            try await until("it sleeps") { hub.lookup("c") == nil }
+            try await until("it sleeps") { hub.knownChild("c") == nil }
             #expect(try await cluster.phub("backup", file).status == 0)
             let state = try #require(try await store.states(of: hub.id, after: nil, limit: 1).first)
             let damaged = StoredRecord(key: state.key, version: state.version, value: Array(state.value.prefix(9)))
@@ -102,7 +102,7 @@ final class StoredCommandsTests: Sendable {
             #expect(try await cluster.phub("backup", file, "--no-hold").status == 0)
             try await hub.start(Counter.self, id: "c", .init())
             #expect(try await cluster.phub("restore", file, "--overwrite", "--remove-others").status == 0)
-            #expect(hub.children().isEmpty)
+            #expect(hub.knownChildren().isEmpty)
             #expect(try await cluster.send(.POST, "/v1/backup/close", #"{"restore": "x"}"#).status == 400)
             #expect(try await cluster.send(.POST, "/v1/backup/close", #"{"restore": "1f"}"#).status == 200)
             let call = try await cluster.send(.POST, "/v1/processes/c/call", #"{"method": "value"}"#)

@@ -80,7 +80,7 @@ struct TracingContextTests {
             let b = Node(name: "b", discovery: .seeds([seed]), cluster: "tracing", traits: NodeTraits(weight: 0))
             let far = try Hub("traced", on: b) { $0.processes = [Traced.self] }
             try await b.run {
-                try await until("b knows the process") { far.lookup("t")?.host?.node == "a" }
+                try await until("b knows the process") { far.knownChild("t")?.host?.node == "a" }
                 let process = try far.process("t", as: Traced.self)
                 try await expectOwnContexts(of: process)
                 let long = ["traceparent": "t", "baggage": String(repeating: "b", count: 8_000)]

@@ -43,7 +43,7 @@ struct Carts {
                         if items != 2 { fatalError("\(id(number)) has \(items) items") }
                     }
                 }
-                say("\(hub.children().count) more were woken, in \(time)")
+                say("\(hub.knownChildren().count) more were woken, in \(time)")
                 try await untilAsleep(hub)
             }
         }
@@ -68,7 +68,7 @@ struct Carts {
     }
 
     private func untilAsleep(_ hub: Hub) async throws {
-        while !hub.children().isEmpty { try await Task.sleep(for: .seconds(1)) }
+        while !hub.knownChildren().isEmpty { try await Task.sleep(for: .seconds(1)) }
     }
 
     private func say(_ what: String) { StoreProgram.say("\(what): \(StoreProgram.memory / 1_024) MiB in memory") }

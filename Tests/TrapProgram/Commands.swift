@@ -28,11 +28,11 @@ final class Commands: Sendable {
         case "start": try await start(accounts: count, faulty: Int(second) ?? 0)
         case "sum": return try await "\(sum(count) { try await self.account($0).total() })"
         case "faulty-sum": return try await "\(sum(count) { try await self.faulty("f-\($0)").total() })"
-        case "work": try await withDeadline(patience) { try await faulty(id).work() }
+        case "work": try await withCallDeadline(patience) { try await faulty(id).work() }
         case "work-inline": try await faulty(id).work()
         case "nag": try await hub.start(Nag.self, id: id)
         case "relay":
-            try await withDeadline(patience) {
+            try await withCallDeadline(patience) {
                 try await hub.process(id, as: Account.self).relay(to: faulty(ChildID(second)))
             }
         case "block": try await hub.process(id, as: Account.self).cast { try await $0.block(for: Double(second) ?? 0) }
@@ -70,7 +70,7 @@ final class Commands: Sendable {
     }
 
     private func sum(_ count: Int, of value: @escaping @Sendable (Int) async throws -> Int) async throws -> Int {
-        try await withDeadline(patience) {
+        try await withCallDeadline(patience) {
             try await withThrowingTaskGroup(of: Int.self) { group in
                 for number in 0..<count { group.addTask { try await value(number) } }
                 return try await group.reduce(0, +)

@@ -28,9 +28,9 @@ struct ConnectTests {
             try nodes[1].connect(to: addresses[0])
             group.addTask { try await nodes[1].run() }
             try await nodes[1].whenReady()
-            #expect(hubs[1].lookup("ada") != nil, "it joined before it became ready")
+            #expect(hubs[1].knownChild("ada") != nil, "it joined before it became ready")
             group.addTask { try await nodes[2].run() }
-            try await GuideCluster.until { hubs.allSatisfy { $0.members.count == 3 && $0.lookup("ada") != nil } }
+            try await GuideCluster.until { hubs.allSatisfy { $0.members.count == 3 && $0.knownChild("ada") != nil } }
             #expect(try await hubs[2].process("ada", as: Cart.self).contents == ["tea"])
         }
     }

@@ -54,7 +54,7 @@ extension ClusterItemStore {
         return Dictionary(entries) { $1 }
     }
 
-    func record(of id: String) -> ItemRecord? { hub.lookup(ChildID(id))?.itemRecord }
+    func record(of id: String) -> ItemRecord? { hub.knownChild(ChildID(id))?.itemRecord }
 
     func isFree(_ record: ItemRecord) -> Bool {
         if record.isCompleted || record.isOverdue { return false }
@@ -183,7 +183,9 @@ extension ClusterItemStore {
         shared.begin(claim)
         return try await unstoppable { () async throws(HandoffError) -> (held: HeldItem, bytes: [UInt8])? in
             do {
-                let found = try await withDeadline(Self.patience) { try await self.take(id, claim, insteadOf: lost) }
+                let found = try await withCallDeadline(Self.patience) {
+                    try await self.take(id, claim, insteadOf: lost)
+                }
                 if found == nil { self.shared.end(claim) }
                 return found
             } catch {
@@ -215,7 +217,7 @@ extension ClusterItemStore {
         let isHeld = try await unstoppable { () async throws(HandoffError) -> Bool in
             do {
                 let keeper = try self.hub.process(ChildID(item.id), as: ItemKeeper.self)
-                return try await withDeadline(Self.patience) { try await keeper.complete(item.claim.token) }
+                return try await withCallDeadline(Self.patience) { try await keeper.complete(item.claim.token) }
             } catch let error as HubError where error.saysGone {
                 return false
             } catch {

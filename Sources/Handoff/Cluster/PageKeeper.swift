@@ -28,7 +28,7 @@ distributed actor PageKeeper: HubProcess {
         var wasThere = true
         while true {
             try await Task.sleep(for: .seconds(120))
-            let isThere = context.hub.lookup(item) != nil
+            let isThere = context.hub.knownChild(item) != nil
             if !isThere, !wasThere { return context.stop() }
             wasThere = isThere
         }

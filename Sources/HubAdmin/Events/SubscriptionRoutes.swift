@@ -35,7 +35,7 @@ final class SubscriptionRoutes: Sendable {
         let events = try await hub.events(of: id, after: cursor)
         let subscription = Subscription(
             events: events, start: await events.beginning(within: AdminLimits.streamStart),
-            check: { try Subscription.check(request, hub.lookup(id)?.kind ?? kind) })
+            check: { try Subscription.check(request, hub.knownChild(id)?.kind ?? kind) })
         let body = request.request.body
         let answer = ResponseBody { writer in
             self.readers.add(1, ordering: .relaxed)

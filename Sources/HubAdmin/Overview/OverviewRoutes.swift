@@ -75,7 +75,7 @@ struct OverviewRoutes: Sendable {
             // A quarantined process may have an instance, which only keeps its state.
             let held = hub.quarantines.compactMap(\.child).suffix(ObservationLimits.shownFailures)
             let stalls = Dictionary(grouping: stalled.filter { $0.hub == hub.id.rawValue }) { ChildID($0.id) }
-            return Set(last.keys).union(down + held).union(stalls.keys).compactMap(hub.lookup).map { entry in
+            return Set(last.keys).union(down + held).union(stalls.keys).compactMap(hub.knownChild).map { entry in
                 ShownProcess(entry, in: hub.id).with(last[entry.id], stalls[entry.id]?.first, in: hub)
             }
         }

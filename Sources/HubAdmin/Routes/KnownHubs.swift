@@ -20,8 +20,8 @@ struct KnownHubs: Sendable {
     /// Finds a child and its hub.
     func find(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
         let hubs = try named(name)
-        for hub in hubs where hubs.allSatisfy({ $0.lookup(id) == nil }) { try await hub.search(id) }
-        let found = hubs.compactMap { hub in hub.lookup(id).map { (hub, ShownProcess($0, in: hub.id)) } }
+        for hub in hubs where hubs.allSatisfy({ $0.knownChild(id) == nil }) { try await hub.search(id) }
+        let found = hubs.compactMap { hub in hub.knownChild(id).map { (hub, ShownProcess($0, in: hub.id)) } }
         guard found.count < 2 else {
             let names = found.map { $0.0.id.rawValue }.joined(separator: ", ")
             throw AdminFault(.conflict, "severalHubs", "several hubs run \(id): set ?hub= to one of \(names)")
@@ -36,7 +36,7 @@ struct KnownHubs: Sendable {
     /// Finds the hub and the kind of a child without waking it.
     func kind(of id: ChildID, in name: HubID?) async throws -> (Hub, ProcessKind) {
         let hubs = try named(name)
-        if hubs.allSatisfy({ $0.lookup(id) == nil }) {
+        if hubs.allSatisfy({ $0.knownChild(id) == nil }) {
             for hub in hubs { if let kind = try await hub.kind(of: id) { return (hub, kind) } }
             if let kind = hubs.lazy.compactMap({ $0.kind(ofEntity: id) }).first {
                 return try hub(running: kind.rawValue, named: name)
@@ -49,7 +49,7 @@ struct KnownHubs: Sendable {
     /// Finds the hub of a child without waking it.
     func hub(of id: ChildID, in name: HubID?) async throws -> Hub {
         let hubs = try named(name)
-        if hubs.allSatisfy({ $0.lookup(id) == nil }) {
+        if hubs.allSatisfy({ $0.knownChild(id) == nil }) {
             for hub in hubs where try await hub.isAsleep(id) { return hub }
         }
         return try await find(id, in: name).0
@@ -85,7 +85,7 @@ struct KnownHubs: Sendable {
 
     /// The response to a successful change.
     func changed(_ id: ChildID, in hub: Hub) -> ChangeAnswer {
-        ChangeAnswer(process: hub.lookup(id).map { ShownProcess($0, in: hub.id) })
+        ChangeAnswer(process: hub.knownChild(id).map { ShownProcess($0, in: hub.id) })
     }
 }
 

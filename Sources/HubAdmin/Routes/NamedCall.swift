@@ -48,7 +48,7 @@ struct NamedCall: Sendable {
         }
         let arguments = try arguments(of: method)
         // A wake may take longer than a call may.
-        if origin == nil, hub.lookup(id) == nil { try await hub.wake(id) }
+        if origin == nil, hub.knownChild(id) == nil { try await hub.wake(id) }
         let result: (any Encodable)?
         do {
             func call() async throws -> (any Encodable)? {
@@ -94,7 +94,7 @@ struct NamedCall: Sendable {
     /// Resolves a method by its name and by the number or the labels of the arguments.
     private func method(of kind: ProcessKind, in hub: Hub) throws -> NamedMethod {
         guard let methods = hub.methods(of: kind) else {
-            let host = hub.lookup(id)?.host?.node.rawValue ?? "another"
+            let host = hub.knownChild(id)?.host?.node.rawValue ?? "another"
             throw AdminFault(
                 .badRequest, "unknownKind", "this node does not know the kind \"\(kind)\"; send the request to \(host)")
         }

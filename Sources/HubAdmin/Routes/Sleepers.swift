@@ -9,7 +9,7 @@ extension KnownHubs {
     func findAwakeOrAsleep(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
         let hubs = try named(name)
         for hub in hubs { await hub.list([id]) }
-        guard hubs.allSatisfy({ $0.lookup(id) == nil }) else { return try await find(id, in: name) }
+        guard hubs.allSatisfy({ $0.knownChild(id) == nil }) else { return try await find(id, in: name) }
         var found: [(Hub, ShownProcess)] = []
         for hub in hubs where hub.hasStore {
             if let sleeper = try await hub.sleeper(id) { found.append((hub, ShownProcess(sleeper, in: hub.id))) }

@@ -146,7 +146,7 @@ extension Hub {
 
     /// The kind of a child, awake or asleep; `nil` if it does not exist.
     package func kind(of child: ChildID) async throws -> ProcessKind? {
-        if let kind = lookup(child)?.kind { return kind }
+        if let kind = knownChild(child)?.kind { return kind }
         return runtime.storage == nil ? nil : try await runtime.sleeping([child]).first?.child.kind
     }
 }

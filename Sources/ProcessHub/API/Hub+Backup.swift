@@ -36,7 +36,7 @@ extension Hub {
     ///   ``HubError/Code/alreadyStarted`` for a process that exists, ``HubError/Code/unknownKind`` for a kind that no
     ///   member runs, ``HubError/Code/notStored``, and others.
     @discardableResult
-    public func restore(
+    public func restoreBackup(
         from path: String, options: RestoreOptions = RestoreOptions(), progress: (BackupProgress) -> Void = { _ in }
     ) async throws -> Int {
         try await Backup.restore(id, from: path, into: OwnHub(hub: self), options, progress: progress)

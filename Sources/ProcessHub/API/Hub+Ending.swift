@@ -4,7 +4,7 @@ internal import HubCore
 internal import Synchronization
 
 extension Hub {
-    /// Stops the hub on this node, leaving the node's other hubs running.
+    /// Shuts the hub down on this node, leaving the node's other hubs running.
     ///
     /// The processes move to other members, as when a node leaves: no calls are lost, and ``Handover`` processes keep
     /// their state. If no other member runs the hub, they are stopped. Afterwards, operations on this hub fail with
@@ -12,7 +12,7 @@ extension Hub {
     /// ``HubError/Code/unknownProcess``. A new hub may reuse the id.
     ///
     /// - Parameter deadline: processes that have not moved within this time are stopped.
-    public func stop(deadline: Duration = .seconds(25)) async { await node.end(runtime, within: deadline) }
+    public func shutDown(deadline: Duration = .seconds(25)) async { await node.end(runtime, within: deadline) }
 }
 
 extension Node {

@@ -16,19 +16,21 @@ extension Hub {
     /// Returns a child's location, kind, tags and metadata, or `nil` if this node knows no desired child with this id.
     ///
     /// A start awaited on this node is visible immediately. Changes made on other nodes appear after a short delay.
-    /// Only its host may know an entity: use ``locate(_:)``.
-    public func lookup(_ id: ChildID) -> RegistryEntry? {
+    /// An entity that runs on another node may be unknown here. ``locate(_:)`` asks the other nodes too.
+    public func knownChild(_ id: ChildID) -> RegistryEntry? {
         node.calls.table.listing(ProcessID(hub: self.id, child: id)).map(withActiveReplicas)
     }
 
-    /// All desired children, unordered. ``allChildren()`` adds the entities that only other members know.
-    public func children() -> [RegistryEntry] {
+    /// The desired children that this node knows, unordered.
+    ///
+    /// Entities that run on other nodes may be missing. ``allChildren()`` asks the other nodes too.
+    public func knownChildren() -> [RegistryEntry] {
         asShown(node.calls.table.listings(of: id))
     }
 
-    /// The children that run on a node, unordered. Use `hub.children(on: hub.node.name)` for the local ones.
-    public func children(on node: NodeName) -> [RegistryEntry] {
-        if runtime.mayHaveSeveralActive { return children().filter { $0.runs(on: node) } }
+    /// Those of ``knownChildren()`` that run on a node. Use `hub.knownChildren(on: hub.node.name)` for the local ones.
+    public func knownChildren(on node: NodeName) -> [RegistryEntry] {
+        if runtime.mayHaveSeveralActive { return knownChildren().filter { $0.runs(on: node) } }
         return asShown(self.node.calls.table.listings(of: id, on: node))
     }
 
@@ -37,16 +39,17 @@ extension Hub {
         asShown(node.calls.table.listings(of: id, tagged: tag))
     }
 
-    /// The children whose metadata contains all of these values, unordered: `hub.children(with: ["region": "eu"])`. The
-    /// cost is proportional to the number of children that have metadata or tags.
-    public func children(with metadata: [String: MetadataValue]) -> [RegistryEntry] {
-        metadata.isEmpty ? children() : asShown(node.calls.table.listings(of: id, with: metadata))
+    /// Those of ``knownChildren()`` whose metadata contains all of these values, such as `["region": "eu"]`.
+    ///
+    /// The cost is proportional to the number of children that have metadata or tags.
+    public func knownChildren(with metadata: [String: MetadataValue]) -> [RegistryEntry] {
+        metadata.isEmpty ? knownChildren() : asShown(node.calls.table.listings(of: id, with: metadata))
     }
 
     /// Returns a child's arguments, policies and recorded nodes, or `nil` if no child with this id is desired.
     /// `hub.specification(of: "cart-17")?.arguments(of: Cart.self)` decodes the original arguments.
     ///
-    /// This queries the hub's state machine instead of the lookup table. For many children, use ``children()``.
+    /// This queries the hub's state machine instead of the lookup table. For many children, use ``knownChildren()``.
     public func specification(of id: ChildID) -> Child? { runtime.child(id) }
 
     /// Whether this node's children are being redistributed because a member joined or left. This blocks no operation.

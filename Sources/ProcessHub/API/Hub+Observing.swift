@@ -6,7 +6,7 @@ extension Hub {
     /// The last failure of a child and its stall, from its host, or from any member while it has none.
     package func trouble(of id: ChildID) async -> (failure: ProcessFailure?, stall: ProcessStall?) {
         let inquiry = Inquiry.past(ProcessID(hub: self.id, child: id), hasEvents: false)
-        if let host = lookup(id)?.host?.node {
+        if let host = knownChild(id)?.host?.node {
             let past = try? await node.ask(host, inquiry) as ProcessPast
             return (past?.failure, past?.stall)
         }

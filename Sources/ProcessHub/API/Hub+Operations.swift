@@ -68,7 +68,7 @@ extension Hub {
     @discardableResult
     public func stop(_ ids: [ChildID], options: StopOptions = StopOptions()) -> StopOperation {
         var replicas: [ChildID: [NodeName]] = [:]
-        if runtime.mayHaveSeveralActive { for id in ids { replicas[id] = lookup(id)?.others.map(\.node) } }
+        if runtime.mayHaveSeveralActive { for id in ids { replicas[id] = knownChild(id)?.others.map(\.node) } }
         return StopOperation(record: runtime.stop(ids, options), hub: self, replicas: replicas)
     }
 

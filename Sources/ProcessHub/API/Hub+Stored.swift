@@ -92,7 +92,7 @@ extension Hub {
                 .wrongKind, "\(id) has no state: \(kind) does not conform to Handover", outcome: .notExecuted)
         }
         let child = runtime.child(id) ?? Child(id: id, kind: kind)
-        if let host = lookup(id)?.host?.node,
+        if let host = knownChild(id)?.host?.node,
             let copy = try await runtime.ask([(host, StoreInquiry(.live, about: [id]))]).joined().lazy
                 .compactMap({ try? $0.copy() }).first
         {

@@ -4,7 +4,7 @@ public import HubCore
 internal import HubTransport
 
 extension Hub {
-    /// Like ``lookup(_:)``, but also finds an awake entity that only its host lists. It wakes nothing.
+    /// Like ``knownChild(_:)``, but also finds an awake entity that only its host lists. It wakes nothing.
     ///
     /// - Parameter id: the child's id, such as `Cart:ada`.
     /// - Returns: `nil` if the child is asleep, or does not exist.
@@ -12,14 +12,14 @@ extension Hub {
     public func locate(_ id: ChildID) async throws(HubError) -> RegistryEntry? {
         try id.validate()
         try await runtime.whenInformed()
-        if let entry = lookup(id) { return entry }
+        if let entry = knownChild(id) { return entry }
         let found = await unlisted(among: [id])
-        if let entry = found.entries.first ?? lookup(id) { return entry }
+        if let entry = found.entries.first ?? knownChild(id) { return entry }
         try found.checkAnswered()
         return nil
     }
 
-    /// Like ``children()``, but also asks all members for the awake entities that only they list. One that moves
+    /// Like ``knownChildren()``, but also asks all members for the awake entities that only they list. One that moves
     /// meanwhile may be missed. For many entities, read the pages of ``stored(kind:after:limit:)``.
     ///
     /// - Throws: ``HubError/Code/partitioned`` if a member does not answer.
@@ -35,7 +35,7 @@ extension Hub {
                 query.after = page.entries.count < query.limit ? nil : page.entries.last?.id
             } while query.after != nil
         }
-        for entry in children() { all[entry.id] = entry }
+        for entry in knownChildren() { all[entry.id] = entry }
         return Array(all.values)
     }
 
@@ -52,7 +52,7 @@ extension Hub {
     }
 
     /// Has the hosts list these entities until they sleep.
-    package func list(_ ids: [ChildID]) async { await runtime.list(ids.filter { lookup($0) == nil }) }
+    package func list(_ ids: [ChildID]) async { await runtime.list(ids.filter { knownChild($0) == nil }) }
 
     func unlisted(among ids: [ChildID]) async -> Unlisted {
         var (all, query, ids) = (Unlisted(), UnlistedQuery(), ids.filter(runtime.mayRunUnlisted)[...])
@@ -87,7 +87,7 @@ extension Hub {
                 if page == nil { found.silent = name }
                 found.total &+= page?.total ?? 0
                 for row in page?.rows ?? [] {
-                    let host = row.epoch.map { Host(Route(node: name, epoch: $0)) }
+                    let host = row.epoch.map { ChildHost(Route(node: name, epoch: $0)) }
                     var entry = RegistryEntry(id: row.id, kind: row.kind, host: host)
                     entry.isUnlisted = true
                     found.entries.append(entry)

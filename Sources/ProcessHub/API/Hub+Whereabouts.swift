@@ -25,7 +25,7 @@ extension Hub {
     /// Whether a child's next instance starts from its arguments, because no store or replica has its state. `nil` if
     /// this node does not know the child or its kind.
     package func startsOver(_ id: ChildID) -> Bool? {
-        guard let kind = lookup(id).flatMap({ node.calls.kinds.plan(of: $0.kind) }) else { return nil }
+        guard let kind = knownChild(id).flatMap({ node.calls.kinds.plan(of: $0.kind) }) else { return nil }
         if kind.handover != nil, runtime.storage != nil { return false }
         return kind.replication == nil || runtime.replicas(of: id).count < 2
     }

@@ -9,7 +9,7 @@ internal import Synchronization
 struct CallFrame: Sendable {
     /// The turn that this task started in. It may have ended.
     private(set) var scope: TurnScope?
-    /// The deadline set by `withDeadline`. It also applies to running local turns.
+    /// The deadline set by `withCallDeadline`. It also applies to running local turns.
     private(set) var explicitLimit: Instant?
     /// The next call to this process is a cast: it is sent, not awaited.
     var castTarget: CastTarget?

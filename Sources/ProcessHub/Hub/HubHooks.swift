@@ -121,7 +121,7 @@ extension HubHooks {
     /// The registry changes in rows that are about to be published.
     ///
     /// - Parameter shown: a child's hosts before the rows are published.
-    func news(in rows: [ReadRow], shown: (ChildID) -> [Host]) -> [RegistryNews] {
+    func news(in rows: [ReadRow], shown: (ChildID) -> [ChildHost]) -> [RegistryNews] {
         guard dispatcher.isListening, hearsOfRegistry else { return [] }
         return watch.news(in: rows.filter { !$0.child.isSystem }, shown: shown)
     }

@@ -267,10 +267,10 @@ extension HubRuntime {
     }
 
     /// The active instances besides the one that receives calls. The registry does not record them.
-    func activeReplicas(of id: ChildID, besides host: Host) -> [Host] {
+    func activeReplicas(of id: ChildID, besides host: ChildHost) -> [ChildHost] {
         guard mayHaveSeveralActive else { return [] }
         return replicas(of: id, hostedOn: host.node).dropFirst().filter { $0.role == .active }
-            .map { Host(Route(node: $0.node, epoch: host.epoch)) }
+            .map { ChildHost(Route(node: $0.node, epoch: host.epoch)) }
     }
 
     private func replicas(of id: ChildID, hostedOn host: NodeName) -> [(node: NodeName, role: Role)] {

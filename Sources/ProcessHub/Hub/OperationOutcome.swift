@@ -29,7 +29,7 @@ struct OperationOutcome: Sendable {
     }
 
     /// - Parameter replicas: the other active instances of a child.
-    func started(_ resolver: Resolver, replicas: (ChildID, Host) -> [Host] = { _, _ in [] }) -> StartResult {
+    func started(_ resolver: Resolver, replicas: (ChildID, ChildHost) -> [ChildHost] = { _, _ in [] }) -> StartResult {
         var started: [StartResult.Started] = []
         var errors: [ChildFailure] = []
         var rolledBack: [ChildID] = []
@@ -37,7 +37,7 @@ struct OperationOutcome: Sendable {
         for (child, one) in children {
             switch one {
             case .done(.started(let route, let holders)):
-                let host = Host(route)
+                let host = ChildHost(route)
                 started.append(.init(child: child, host: host, holders: holders, replicas: replicas(child, host)))
             case .done(.failed(.rolledBack)): rolledBack.append(child)
             case .done(let outcome): errors.append(outcome.failure(of: child))

@@ -16,7 +16,7 @@ enum RegistryNews: Equatable {
 final class RegistryWatch: Sendable {
     fileprivate struct State {
         /// The hosts last reported to hooks. Sharded to keep each dictionary resize short.
-        var reported = [[ChildID: [Host]]](repeating: [:], count: 64)
+        var reported = [[ChildID: [ChildHost]]](repeating: [:], count: 64)
         var members: Set<NodeName> = []
     }
 
@@ -25,7 +25,7 @@ final class RegistryWatch: Sendable {
     func see(_ members: Set<NodeName>) { state.withLock { $0.members = members } }
 
     /// - Parameter shown: a child's hosts before the rows are published.
-    func news(in rows: [ReadRow], shown: (ChildID) -> [Host]) -> [RegistryNews] {
+    func news(in rows: [ReadRow], shown: (ChildID) -> [ChildHost]) -> [RegistryNews] {
         state.withLock { state in
             let news = rows.flatMap { state.news(in: $0, shown: shown) }
             // Forget last: a child may appear twice, and `shown` does not reflect these rows yet.
@@ -45,14 +45,14 @@ extension RegistryWatch.State {
         if reported[part][child]?.isEmpty ?? false { reported[part][child] = nil }
     }
 
-    fileprivate mutating func news(in row: ReadRow, shown: (ChildID) -> [Host]) -> [RegistryNews] {
+    fileprivate mutating func news(in row: ReadRow, shown: (ChildID) -> [ChildHost]) -> [RegistryNews] {
         let part = part(of: row.child)
         let before = reported[part][row.child] ?? shown(row.child)
         guard case .desired(_, _, _, let routes) = row.content else {
             reported[part][row.child] = []
             return before.map { .removed(RegisteredChild(row.child, $0)) }
         }
-        let now = row.isComing ? [] : routes.map(Host.init)
+        let now = row.isComing ? [] : routes.map(ChildHost.init)
         // A child without an instance keeps its previous hosts.
         let after = now.isEmpty ? before.filter { members.contains($0.node) } : now
         reported[part][row.child] = after
@@ -71,7 +71,7 @@ extension RegistryWatch.State {
 }
 
 extension RegisteredChild {
-    fileprivate init(_ child: ChildID, _ host: Host) {
+    fileprivate init(_ child: ChildID, _ host: ChildHost) {
         self.init(child: child, node: host.node, epoch: host.epoch)
     }
 }

@@ -9,13 +9,13 @@ public struct StartResult: Sendable {
         /// The id by which to call or stop the child.
         public let child: ChildID
         /// Where it runs, and under which epoch.
-        public let host: Host
+        public let host: ChildHost
         /// How many nodes have recorded the child as desired. It is forgotten only if all of them are lost.
         public let holders: Int
-        var replicas: [Host] = []
+        var replicas: [ChildHost] = []
 
         /// All active instances, starting with ``host``. See ``RegistryEntry/hosts``.
-        public var hosts: [Host] { [host] + replicas }
+        public var hosts: [ChildHost] { [host] + replicas }
     }
 
     /// Whether a start succeeded for all its children.

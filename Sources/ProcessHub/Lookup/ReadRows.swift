@@ -175,13 +175,13 @@ extension ReadRows {
     func listing(_ slot: UInt32) -> RegistryEntry? {
         guard rows[Int(slot)].isDesired else { return nil }
         var entry = RegistryEntry(
-            id: rows[Int(slot)].child, kind: kinds[rows[Int(slot)].kind], host: route(slot).map(Host.init))
+            id: rows[Int(slot)].child, kind: kinds[rows[Int(slot)].kind], host: route(slot).map(ChildHost.init))
         entry.isUnlisted = rows[Int(slot)].isUnlisted
         if rows[Int(slot)].hasMore, let more = more[slot] {
             entry.metadata = more.about.metadata
             entry.tags = more.about.tags
             entry.failures = more.about.failures
-            entry.others = more.others.map(Host.init)
+            entry.others = more.others.map(ChildHost.init)
         }
         return entry
     }

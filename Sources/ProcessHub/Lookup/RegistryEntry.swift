@@ -9,7 +9,7 @@ public struct RegistryEntry: Hashable, Sendable {
     /// The name of the child's process type, which this node need not have registered.
     public let kind: ProcessKind
     /// The host that receives calls; `nil` while the child is starting, moving or restarting.
-    public let host: Host?
+    public let host: ChildHost?
     /// The tags from the child's start or last update, without the changes of `alter` hooks.
     public internal(set) var tags: Set<String> = []
     /// The metadata from the child's start or last update, without the changes of `alter` hooks.
@@ -17,11 +17,11 @@ public struct RegistryEntry: Hashable, Sendable {
     /// The number of consecutive exits or failed starts; 0 while the child runs. The hub retries with a backoff that
     /// grows with this count. `hub.restart` retries immediately.
     public internal(set) var failures = 0
-    var others: [Host] = []
+    var others: [ChildHost] = []
     /// Whether only its host lists it.
     package internal(set) var isUnlisted = false
 
-    init(id: ChildID, kind: ProcessKind, host: Host?) {
+    init(id: ChildID, kind: ProcessKind, host: ChildHost?) {
         self.id = id
         self.kind = kind
         self.host = host
@@ -31,20 +31,15 @@ public struct RegistryEntry: Hashable, Sendable {
     ///
     /// The replicas of an active-active child are computed from the membership, so a newly assigned one may not exist
     /// yet. They carry the epoch of the first instance.
-    public var hosts: [Host] { host.map { [$0] + others } ?? others }
+    public var hosts: [ChildHost] { host.map { [$0] + others } ?? others }
 
     func runs(on node: NodeName) -> Bool {
         host?.node == node || others.contains { $0.node == node }
     }
 }
 
-/// Another name for ``Host``, for files that import Foundation, which has a `Host` of its own.
-public typealias ChildHost = Host
-
 /// A node on which an instance of a child really runs.
-///
-/// In a file that imports Foundation, write ``ChildHost``.
-public struct Host: Hashable, Sendable, CustomStringConvertible {
+public struct ChildHost: Hashable, Sendable, CustomStringConvertible {
     /// The name of the member, which may be this node.
     public let node: NodeName
     /// The stamp of the activation there.

@@ -88,12 +88,3 @@ public func withCallDeadline<T>(
     frame.bound(at: end)
     return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
 }
-
-/// Another name for ``withCallDeadline(_:isolation:_:)``.
-///
-/// Prefer that one. Swift's own `withDeadline` takes an instant and cancels its closure, whatever that does.
-public func withDeadline<T>(
-    _ time: Duration, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
-) async rethrows -> T {
-    try await withCallDeadline(time, isolation: isolation, body)
-}

@@ -34,7 +34,7 @@ extension Hub {
         let unlisted = await unlisted(among: found.page.items.map(\.id)).entries
         let hosts = Dictionary(unlisted.map { ($0.id, $0.host) }) { first, _ in first }
         for (place, item) in found.page.items.enumerated() {
-            found.page.items[place].node = (lookup(item.id)?.host ?? hosts[item.id] ?? nil)?.node
+            found.page.items[place].node = (knownChild(item.id)?.host ?? hosts[item.id] ?? nil)?.node
         }
         return found
     }

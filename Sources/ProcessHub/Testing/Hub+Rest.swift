@@ -14,7 +14,7 @@ extension Hub {
     }
 
     package var childrenAndSystemProcesses: [RegistryEntry] {
-        (children() + node.calls.table.listings(of: id).filter(\.kind.isSystem)).filter { !$0.isUnlisted }
+        (knownChildren() + node.calls.table.listings(of: id).filter(\.kind.isSystem)).filter { !$0.isUnlisted }
     }
 
     /// Whether a lost node still counts as one that may have states, so that a second loss would be one too many.

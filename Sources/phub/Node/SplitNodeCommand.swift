@@ -68,13 +68,13 @@ struct SplitNodeCommand: AsyncParsableCommand {
         let counter = try hub.process(id, as: SplitCounter.self)
         while true {
             do {
-                let slots = try await withDeadline(.seconds(1)) { try await counter.increment() }
+                let slots = try await withCallDeadline(.seconds(1)) { try await counter.increment() }
                 seen.merge(slots, uniquingKeysWith: max)
                 note("answer", seen == slots ? "whole" : "behind")
             } catch {
                 note("answer", (error as? HubError).map { "\($0.code)" } ?? "thrown")
             }
-            note("host", hub.lookup(id)?.host?.node.rawValue ?? "none")
+            note("host", hub.knownChild(id)?.host?.node.rawValue ?? "none")
             try await Task.sleep(for: .milliseconds(.random(in: 700...1_100)))
         }
     }

@@ -97,7 +97,7 @@ struct StormSeat: Sendable {
 
     /// Also probes `ids` that are no longer desired, to catch instances that outlived their stop.
     private func survey(of ids: [String]) async -> StormSurvey {
-        let known = hub.children().map { ($0.id.rawValue, $0.host?.node.rawValue ?? "") }
+        let known = hub.knownChildren().map { ($0.id.rawValue, $0.host?.node.rawValue ?? "") }
         var here: [String] = []
         for id in Set(ids).union(known.map(\.0)).sorted()
         where (try? await process(ChildID(id))?.withLocal({ _ in true })) == true {

@@ -48,7 +48,7 @@ struct CallChainTests {
             }
             #expect(try await boss.value() == 14, "unstructured tasks")
             try await boss.play { boss in
-                try await withDeadline(patience) { try await boss.fanOut(to: workers, callBack) }
+                try await withCallDeadline(patience) { try await boss.fanOut(to: workers, callBack) }
             }
             #expect(try await boss.value() == 20, "a deadline")
             try await boss.withLocal { try await $0.fanOut(to: workers, callBack) }

@@ -69,7 +69,7 @@ struct CallPauseTests {
             var doubtful = 0
             for bench in [far, near] {
                 let late = await failure {
-                    try await withDeadline(.milliseconds(50)) { try await bench.increment(by: 1) }
+                    try await withCallDeadline(.milliseconds(50)) { try await bench.increment(by: 1) }
                 }
                 #expect(late?.code == .deadlineExceeded)
                 // On another node the caller may be told too late to know.
@@ -145,7 +145,7 @@ struct CallPauseTests {
                     for _ in 0..<Limits.heldCalls + 5 {
                         group.addTask {
                             let error = await failure {
-                                try await withDeadline(.seconds(120)) { try await bench.nothing() }
+                                try await withCallDeadline(.seconds(120)) { try await bench.nothing() }
                             }
                             if let error { errors.note("\(error.code) \(error.outcome)") }
                         }

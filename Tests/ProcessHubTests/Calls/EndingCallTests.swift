@@ -60,7 +60,7 @@ struct EndingCallTests {
                 try await hub.stop("p")
                 try await Task.sleep(for: .milliseconds(50))
             }
-            #expect(hub.lookup("p") == nil)
+            #expect(hub.knownChild("p") == nil)
         }
     }
 
@@ -79,7 +79,7 @@ struct EndingCallTests {
             let slowEnd = Player.Act { _ in try await Task.sleep(for: .milliseconds(50)) }
             try await cluster.hubs[0].start(Player.self, id: "p", .init(run: job, terminate: slowEnd))
             try await journal.until("job")
-            let host = try #require(cluster.hubs[0].lookup("p")?.host?.node)
+            let host = try #require(cluster.hubs[0].knownChild("p")?.host?.node)
             let other = cluster.hubs[host == "a" ? 1 : 0]
             try await cluster.agree(on: ["p"])
             if leaves {
@@ -88,7 +88,7 @@ struct EndingCallTests {
             } else {
                 #expect(await failure { try await other.move("p", to: other.node.name) }?.code == .unknownProcess)
             }
-            try await eventually { other.lookup("p") == nil }
+            try await eventually { other.knownChild("p") == nil }
             #expect(journal.entries == ["job"])
         }
     }
@@ -224,7 +224,7 @@ struct EndingCallTests {
             let (hub, journal) = (cluster.hubs[0], Journal())
             let player = try await hub.player("p")
             // Real calls need not be quick on a busy machine.
-            let kind = try #require(hub.lookup("p")).kind
+            let kind = try #require(hub.knownChild("p")).kind
             let methods = try #require(hub.node.calls.kinds.plan(of: kind)).methods
             for method in methods.values { while !method.isQuick { method.noteTurn(of: .zero) } }
             try await player.play { _ in try await Task.sleep(for: .milliseconds(100)) }

@@ -116,13 +116,15 @@ struct LocalCallTests {
             try await hub.place(Bench.self, id: "c", .init())
             let bench = try hub.process("c", as: Bench.self)
             let ran = await failure {
-                try await withDeadline(.seconds(3)) { try await bench.wait(for: 60) }
+                try await withCallDeadline(.seconds(3)) { try await bench.wait(for: 60) }
             }
             #expect(ran?.code == .deadlineExceeded)
             #expect(ran?.outcome == .unknown)
-            let long = Task { try? await withDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
+            let long = Task { try? await withCallDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
             try await eventually {
-                let waited = await failure { try await withDeadline(.milliseconds(50)) { try await bench.nothing() } }
+                let waited = await failure {
+                    try await withCallDeadline(.milliseconds(50)) { try await bench.nothing() }
+                }
                 return waited?.code == .deadlineExceeded && waited?.outcome == .notExecuted
             }
             long.cancel()

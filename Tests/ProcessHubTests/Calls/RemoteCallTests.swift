@@ -79,7 +79,7 @@ struct RemoteCallTests {
             #expect(await stopped?.outcome == .notExecuted)
             pair.near.learn("ghost", kind: Bench.kind, at: route)
             let ghost = try pair.near.process("ghost", as: Bench.self)
-            let gone = await failure { try await withDeadline(.seconds(3)) { try await ghost.nothing() } }
+            let gone = await failure { try await withCallDeadline(.seconds(3)) { try await ghost.nothing() } }
             #expect(gone?.code == .deadlineExceeded)
             #expect(gone?.outcome == .notExecuted)
             pair.near.forget("ghost")
@@ -119,13 +119,15 @@ struct RemoteCallTests {
             try await pair.placeFar(Bench.self, id: "c", .init())
             let bench = try pair.near.process("c", as: Bench.self)
             #expect(try await bench.value == 0)
-            let late = await failure { try await withDeadline(.seconds(3)) { try await bench.wait(for: 60) } }
+            let late = await failure { try await withCallDeadline(.seconds(3)) { try await bench.wait(for: 60) } }
             #expect(late?.code == .deadlineExceeded)
             #expect(late?.outcome == .unknown)
             #expect(try await bench.value == 0)
-            let long = Task { try? await withDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
+            let long = Task { try? await withCallDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
             try await eventually {
-                let waited = await failure { try await withDeadline(.milliseconds(250)) { try await bench.nothing() } }
+                let waited = await failure {
+                    try await withCallDeadline(.milliseconds(250)) { try await bench.nothing() }
+                }
                 return waited?.code == .deadlineExceeded && waited?.outcome == .notExecuted
             }
             long.cancel()
@@ -174,14 +176,14 @@ struct RemoteCallTests {
             try await pair.placeFar(Bench.self, id: "c", .init())
             let bench = try pair.near.process("c", as: Bench.self)
             let instance = try #require(pair.far.node.calls.table.instance(bench.id))
-            let long = Task { try? await withDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
+            let long = Task { try? await withCallDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
             try await eventually { instance.isBusy }
             let told = Journal()
             let results = try await withThrowingTaskGroup(of: HubError?.self) { group in
                 for _ in 0..<Limits.mailboxCalls + 50 {
                     group.addTask {
                         let error = await failure {
-                            try await withDeadline(.seconds(600)) { try await bench.increment(by: 1) }
+                            try await withCallDeadline(.seconds(600)) { try await bench.increment(by: 1) }
                         }
                         if let error { told.note("\(error.code)") }
                         return error
@@ -209,7 +211,7 @@ struct RemoteCallTests {
             let running = Task { await failure { try await bench.wait(for: 60) } }
             try await eventually { instance.isBusy }
             let waiting = Task {
-                await failure { try await withDeadline(.seconds(10)) { try await bench.increment(by: 1) } }
+                await failure { try await withCallDeadline(.seconds(10)) { try await bench.increment(by: 1) } }
             }
             pair.far.node.leave()
             let waited = await waiting.value

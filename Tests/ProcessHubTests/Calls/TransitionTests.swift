@@ -35,7 +35,7 @@ extension Journal {
     /// Notes how a call ended.
     fileprivate func attempt(_ call: @Sendable () async throws -> Void) async {
         do {
-            try await withDeadline(patience) { try await call() }
+            try await withCallDeadline(patience) { try await call() }
             note("answered")
         } catch {
             note("\(error)")
@@ -67,8 +67,8 @@ struct TransitionTests {
 
     private func parent(on node: NodeName, in cluster: Cluster, _ body: @escaping Player.Act.Body) async throws {
         let parent = try await cluster.hubs[0].player("parent", on: node)
-        try await eventually { cluster.hubs.allSatisfy { $0.lookup("parent")?.host?.node == node } }
-        try await withDeadline(patience) { try await parent.play(body) }
+        try await eventually { cluster.hubs.allSatisfy { $0.knownChild("parent")?.host?.node == node } }
+        try await withCallDeadline(patience) { try await parent.play(body) }
     }
 
     @Test(

@@ -73,7 +73,9 @@ extension Story {
 
     /// What is left of a child that should be stopped or asleep.
     func traces(of id: ChildID) -> String? {
-        if let hub = nodes.hubs.first(where: { $0.lookup(id) != nil }) { return "\(hub.node.name) still lists \(id)" }
+        if let hub = nodes.hubs.first(where: { $0.knownChild(id) != nil }) {
+            return "\(hub.node.name) still lists \(id)"
+        }
         return watch.nodes(of: id).isEmpty ? nil : "\(id) still has instances on \(watch.nodes(of: id))"
     }
 
@@ -88,8 +90,8 @@ extension Story {
         }
         if watch.bodies(of: id) != active.sorted() { return "\(id) runs on \(watch.bodies(of: id)), not \(active)" }
         for hub in nodes.hubs {
-            let hosts = hub.lookup(id)?.hosts.map(\.node)
-            let listed = nodes.names.filter { hub.children(on: $0).contains { $0.id == id } }
+            let hosts = hub.knownChild(id)?.hosts.map(\.node)
+            let listed = nodes.names.filter { hub.knownChildren(on: $0).contains { $0.id == id } }
             guard hosts != active || listed != active.sorted() else { continue }
             return "\(hub.node.name) shows \(id) on \(hosts as Any) and \(listed), not \(active)"
         }
@@ -105,7 +107,7 @@ extension Story {
 
     /// Keeps calling each process that can run, which also keeps it awake.
     private func beginCallers() {
-        for id in ids where callers[id] == nil && !allowedNodes(of: id).isEmpty && hub.lookup(id)?.host != nil {
+        for id in ids where callers[id] == nil && !allowedNodes(of: id).isEmpty && hub.knownChild(id)?.host != nil {
             callers[id] = Task { [settings, hub] in
                 var errors: [String] = []
                 repeat {

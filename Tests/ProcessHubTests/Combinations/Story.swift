@@ -246,7 +246,7 @@ final class Story {
     private var isCopied: Bool { settings.isStored || (settings.isReplicated && settings.instances > 1) }
 
     private func host(of id: ChildID) throws -> NodeName {
-        guard let host = hub.lookup(id)?.host else { throw Fault(description: "\(id) has no host") }
+        guard let host = hub.knownChild(id)?.host else { throw Fault(description: "\(id) has no host") }
         return host.node
     }
 }

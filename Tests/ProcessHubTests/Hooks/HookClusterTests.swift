@@ -50,7 +50,7 @@ struct HookClusterTests {
             let node = testNode("z", discovery: .seeds([try await cluster.nodes[0].whenListening()]))
             let joining = try Hub("h", on: node) { $0.processes = [Bench.self, Other.self, Subject.self] }
             try await running(node) {
-                try await eventually { joining.children(on: "z").count > 10 }
+                try await eventually { joining.knownChildren(on: "z").count > 10 }
                 try await eventually { journal.entries.contains("postNodesRedistribution z joined") }
                 let lines = Self.outline(journal, since: "preClusterJoin z")
                 if hasLost() { return }
@@ -105,7 +105,7 @@ struct HookClusterTests {
         } body: { cluster in
             let bench = try await cluster.hubs[0].start(Bench.self, id: "c", .init())
             #expect(try await bench.value == 1)
-            let host = try #require(cluster.hubs[0].lookup("c")?.host?.node)
+            let host = try #require(cluster.hubs[0].knownChild("c")?.host?.node)
             try await cluster.hubs[0].move("c", to: host == "a" ? "b" : "a")
             #expect(try await bench.value == 10)
         }

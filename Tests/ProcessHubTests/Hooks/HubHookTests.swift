@@ -64,7 +64,7 @@ struct HubHookTests {
                 #expect(try await bench.value == 105)
                 #expect(try await bench.tags() == ["altered", "t"])
                 #expect(try await bench.withLocal { $0.context.metadata } == ["cause": .string(cause)])
-                #expect(hub.lookup("c")?.tags == ["t"] && hub.lookup("c")?.metadata == [:])
+                #expect(hub.knownChild("c")?.tags == ["t"] && hub.knownChild("c")?.metadata == [:])
                 if cause == "start" { try await hub.restart("c") }
             }
         }
@@ -87,8 +87,8 @@ struct HubHookTests {
                 },
             ])
             _ = try await hub.start(Bench.self, id: "c", .init())
-            #expect(hub.lookup("before")?.host != nil && hub.lookup("beside")?.host != nil)
-            try await eventually { hub.lookup("after")?.host != nil }
+            #expect(hub.knownChild("before")?.host != nil && hub.knownChild("beside")?.host != nil)
+            try await eventually { hub.knownChild("after")?.host != nil }
         }
     }
 

@@ -35,7 +35,7 @@ struct RegistryWatchTests {
         #expect(row(at("b", 3)) == [.removed(child("a", 2)), .inserted(child("b", 3))])
         // Rows may name it twice, before readers see either.
         let gone = ReadRow(child: "c", content: .gone)
-        #expect(watch.news(in: [gone, gone]) { _ in [Host(at("b", 3))] } == [.removed(child("b", 3))])
+        #expect(watch.news(in: [gone, gone]) { _ in [ChildHost(at("b", 3))] } == [.removed(child("b", 3))])
         #expect(watch.news(in: [ReadRow(child: "c", content: .gone)]) { _ in [] }.isEmpty)
     }
 
@@ -50,7 +50,7 @@ struct RegistryWatchTests {
     @Test("a late listener receives only later changes")
     func late() {
         let content = ReadRow.Content.desired("ok", metadata: [:], tags: [], hosts: [at("a", 1)])
-        let news = watch.news(in: [ReadRow(child: "c", content: content)]) { _ in [Host(at("a", 1))] }
+        let news = watch.news(in: [ReadRow(child: "c", content: content)]) { _ in [ChildHost(at("a", 1))] }
         #expect(news.isEmpty)
     }
 }

@@ -13,16 +13,16 @@ struct ShutdownHookTests {
             let ids = (1...20).map { ChildID("c-\($0)") }
             try await hub.start(ids.map { Child(Bench.self, id: $0, .init()) }).result.get()
             try await eventually { !hub.isLocked }
-            let local = hub.children(on: "b").count
+            let local = hub.knownChildren(on: "b").count
             try hub.addHooks([
                 .on(.hubShutdown, id: "note") { _ in
                     try await Task.sleep(for: .milliseconds(100))
-                    journal.note("shutdown with \(hub.children(on: "b").count)")
+                    journal.note("shutdown with \(hub.knownChildren(on: "b").count)")
                 },
                 .on(.lockChanged, id: "note") { if $0.isLocked { journal.note("locked") } },
                 .on(.preChildrenRedistribution, id: "note") { _ in journal.note("moving") },
             ])
-            if stopsHubOnly { await hub.stop() } else { hub.node.leave() }
+            if stopsHubOnly { await hub.shutDown() } else { hub.node.leave() }
             try await eventually { cluster.hubs[0].members.count == 1 && journal.entries.contains("moving") }
             #expect(journal.entries.first == "shutdown with \(local)")
             #expect(journal.entries.count { $0.hasPrefix("shutdown") } == 1)

@@ -15,7 +15,7 @@ struct DeclaredStartTests {
         }
         try await running(node) {
             try await hub.whenReady()
-            #expect(hub.lookup("c") != nil)
+            #expect(hub.knownChild("c") != nil)
             #expect(try await hub.process("c", as: Bench.self).value == 7)
         }
     }
@@ -42,7 +42,7 @@ struct DeclaredStartTests {
                 as [(ChildID, HubError.Code)]
             {
                 let error = await failure {
-                    try await withDeadline(.milliseconds(500)) { try await hub.process(id, as: Bench.self).value }
+                    try await withCallDeadline(.milliseconds(500)) { try await hub.process(id, as: Bench.self).value }
                 }
                 #expect(error?.code == code && error?.outcome == .notExecuted, "\(id)")
             }

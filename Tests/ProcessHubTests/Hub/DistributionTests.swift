@@ -56,7 +56,7 @@ struct DistributionTests {
                 _ = try await cluster.hubs[1].start(children(2, prefix: "x") + children(1, prefix: "no")).result
             }
             #expect(error?.code == .overloaded && error?.message == Last.refusal.message)
-            #expect(cluster.hubs[1].lookup("x-0") == nil)
+            #expect(cluster.hubs[1].knownChild("x-0") == nil)
             #expect(try await cluster.hubs[2].process("c-7", as: Bench.self).value == 7)
         }
     }
@@ -77,7 +77,7 @@ struct DistributionTests {
             #expect(try await quick.increment(by: 1) == 1)
             try await cluster.hubs[1].start(Bench.self, id: "other", .init())
             try await cluster.hubs[0].stop("quick")
-            #expect(cluster.hubs[0].lookup("slow-0") == nil)
+            #expect(cluster.hubs[0].knownChild("slow-0") == nil)
             strategy.isFree.signal()
             #expect(try await slow.result.status == .ok)
         }
@@ -95,7 +95,7 @@ struct DistributionTests {
         ) { cluster in
             let hub = cluster.hubs[0]
             // A hub shows a member a moment before it sends children there.
-            try await eventually { hub.lookup("declared")?.host?.node == "b" }
+            try await eventually { hub.knownChild("declared")?.host?.node == "b" }
             let carts = children(2, prefix: "cart")
             let result = try await hub.start(carts, options: .init(nodes: ["cart-0": ["a"], "cart-1": ["b", "a"]]))
                 .result
@@ -111,7 +111,7 @@ struct DistributionTests {
                     _ = try await hub.start(children(1, prefix: "good", on: ["a"]) + [child]).result
                 }
                 #expect(error?.code == code && error?.outcome == .notExecuted)
-                #expect(hub.lookup("good-0") == nil && hub.lookup("w") == nil)
+                #expect(hub.knownChild("good-0") == nil && hub.knownChild("w") == nil)
             }
         }
     }

@@ -86,11 +86,11 @@ struct HandoverTests {
             let node = testNode("z", discovery: .seeds([try await cluster.nodes[0].whenListening()]))
             let other = try Hub("h", on: node) { $0.processes = [Tally.self] }
             try await running(node) {
-                try await eventually(within: 30) { other.children(on: "z").count > 10 }
-                let moved = try #require(other.children(on: "z").first)
+                try await eventually(within: 30) { other.knownChildren(on: "z").count > 10 }
+                let moved = try #require(other.knownChildren(on: "z").first)
                 #expect(try await other.process(moved.id, as: Tally.self).isHandedOver)
             }
-            try await eventually(within: 30) { hub.children(on: "z").isEmpty && hub.members.count == 2 }
+            try await eventually(within: 30) { hub.knownChildren(on: "z").isEmpty && hub.members.count == 2 }
             isOver.set()
             let answered = try await first.merging(try await second, uniquingKeysWith: +)
             for id in ids { #expect(try await hub.process(id, as: Tally.self).value == answered[id]) }
@@ -115,7 +115,7 @@ struct HandoverTests {
                 }
             }
             try await running(node) {
-                try await eventually(within: 30) { other.children(on: "z").count > 10 }
+                try await eventually(within: 30) { other.knownChildren(on: "z").count > 10 }
                 try await calls.value
                 for id in ids { #expect(try await other.process(id, as: Tally.self).value == 3) }
             }
@@ -133,15 +133,15 @@ struct HandoverTests {
             try await running(node) {
                 try await eventually(within: 30) { other.members.count == 2 }
                 _ = try await hub.start(ids.map { Child(Tally.self, id: $0) }).result.get()
-                try await eventually(within: 30) { other.children(on: "z").count > 10 }
-                let calls = other.children(on: "z").map { entry in
+                try await eventually(within: 30) { other.knownChildren(on: "z").count > 10 }
+                let calls = other.knownChildren(on: "z").map { entry in
                     Task { try await hub.process(entry.id, as: Tally.self).manage(after: 500) }
                 }
                 try await Task.sleep(for: .milliseconds(100))
                 node.leave()
                 for call in calls { try await call.value }
-                try await eventually { hub.children().count { $0.metadata["managed"] != nil } == calls.count }
-                #expect(hub.children().count == ids.count + calls.count)
+                try await eventually { hub.knownChildren().count { $0.metadata["managed"] != nil } == calls.count }
+                #expect(hub.knownChildren().count == ids.count + calls.count)
             }
         }
     }
@@ -156,14 +156,14 @@ struct HandoverTests {
             for _ in 0..<5 { _ = try await tally.add() }
             for target in ["c", "a", "b", "c"] as [NodeName] {
                 try await hub.move("t", to: target)
-                #expect(hub.lookup("t")?.host?.node == target)
+                #expect(hub.knownChild("t")?.host?.node == target)
                 #expect(try await tally.value == 5)
             }
             let unknown = await failure { try await hub.move("t", to: "nobody") }
             #expect(unknown?.code == .invalidConfiguration && unknown?.outcome == .notExecuted)
             #expect(await failure { try await hub.move("other", to: "a") }?.code == .unknownProcess)
             cluster.nodes[2].leave()
-            try await eventually(within: 30) { hub.lookup("t")?.host.map { $0.node != "c" } ?? false }
+            try await eventually(within: 30) { hub.knownChild("t")?.host.map { $0.node != "c" } ?? false }
             #expect(try await tally.value == 5)
         }
     }
@@ -176,18 +176,18 @@ struct HandoverTests {
             let hub = cluster.hubs[0]
             _ = try await hub.start(ids.map { Child(Tally.self, id: $0, .init()) }).result.get()
             for id in ids { _ = try await hub.process(id, as: Tally.self).add() }
-            let there = hub.children(on: "b").count
+            let there = hub.knownChildren(on: "b").count
             #expect(there > 10)
             let receipt = try await cluster.nodes[1].drain(deadline: .seconds(30))
             #expect(receipt.isComplete && receipt.moved.count == there && receipt.moved.allSatisfy { $0.to == "a" })
-            #expect(hub.children(on: "b").isEmpty && hub.members.count == 2)
+            #expect(hub.knownChildren(on: "b").isEmpty && hub.members.count == 2)
             for id in ids { #expect(try await cluster.hubs[1].process(id, as: Tally.self).value == 1) }
             // Nobody can take anything now, which is said at once.
             let stuck = try await cluster.nodes[0].drain(deadline: .seconds(60))
             #expect(stuck.failed.count == ids.count && stuck.moved.isEmpty)
             cluster.nodes[0].uncordon()
             cluster.nodes[1].uncordon()
-            try await eventually(within: 30) { hub.children(on: "b").count == there }
+            try await eventually(within: 30) { hub.knownChildren(on: "b").count == there }
         }
     }
 
@@ -202,7 +202,7 @@ struct HandoverTests {
             cluster.nodes[0].leave()
             try await Task.sleep(for: .milliseconds(400))  // as if the news were slow
             cluster.nodes[1].uncordon()
-            try await eventually(within: 30) { cluster.hubs[1].children(on: "b").count == ids.count }
+            try await eventually(within: 30) { cluster.hubs[1].knownChildren(on: "b").count == ids.count }
             for id in ids { #expect(try await cluster.hubs[1].process(id, as: Tally.self).value == 1) }
         }
     }
@@ -217,17 +217,17 @@ struct HandoverTests {
             let tallies = (0..<10).map { ChildID("t-\($0)") }
             let benches = (0..<10).map { Child(Bench.self, id: "b-\($0)", .init(start: $0)) }
             _ = try await hub.start(tallies.map { Child(Tally.self, id: $0) } + benches).result.get()
-            let here = Set(hub.children(on: "a").map(\.id))
+            let here = Set(hub.knownChildren(on: "a").map(\.id))
             let start = ContinuousClock.now
             let receipt = try await cluster.nodes[0].drain(deadline: HomeLoving.patience)
             #expect(ContinuousClock.now - start < HomeLoving.patience)
             #expect(Set(receipt.failed.map(\.child)) == here.intersection(tallies))
             #expect(Set(receipt.moved.map(\.child)) == here.subtracting(tallies))
-            #expect(Set(hub.children(on: "a").map(\.id)) == here.intersection(tallies))
+            #expect(Set(hub.knownChildren(on: "a").map(\.id)) == here.intersection(tallies))
             // When the node leaves nothing stays.
             for id in tallies { _ = try await hub.process(id, as: Tally.self).add() }
             cluster.nodes[0].leave()
-            try await eventually(within: 30) { cluster.hubs[1].children(on: "b").count == 20 }
+            try await eventually(within: 30) { cluster.hubs[1].knownChildren(on: "b").count == 20 }
             for id in tallies { #expect(try await cluster.hubs[1].process(id, as: Tally.self).value == 1) }
         }
     }

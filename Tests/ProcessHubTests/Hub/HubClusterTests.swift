@@ -45,10 +45,10 @@ struct HubClusterTests {
                 let hub = cluster.hubs[number % 3]
                 let id = ChildID("w-\(number)")
                 let bench = try await hub.start(Bench.self, id: id, .init(start: number))
-                #expect(hub.lookup(id)?.host != nil)
+                #expect(hub.knownChild(id)?.host != nil)
                 #expect(try await bench.value == number)
                 try await hub.stop(id)
-                #expect(hub.lookup(id) == nil)
+                #expect(hub.knownChild(id) == nil)
             }
         }
     }
@@ -86,10 +86,10 @@ struct HubClusterTests {
         try await Cluster.run(3) { cluster in
             _ = try await cluster.hubs[0].start(children(20)).result.get()
             try await cluster.hubs[1].update("c-3", metadata: ["n": 2], tags: ["x"])
-            #expect(cluster.hubs[1].lookup("c-3")?.tags == ["x"])
+            #expect(cluster.hubs[1].knownChild("c-3")?.tags == ["x"])
             for hub in cluster.hubs {
                 try await eventually(within: 30) {
-                    hub.tagged("x").map(\.id) == ["c-3"] && hub.lookup("c-3")?.metadata == ["n": 2]
+                    hub.tagged("x").map(\.id) == ["c-3"] && hub.knownChild("c-3")?.metadata == ["n": 2]
                         && hub.tagged("t").count == 19
                 }
             }
@@ -104,7 +104,7 @@ struct HubClusterTests {
             cluster.nodes[2].leave()
             let left = Cluster(hubs: Array(cluster.hubs.prefix(2)))
             try await left.agree(on: Set(ids(90)))
-            try await eventually(within: 30) { left.hubs[0].children(on: "c").isEmpty }
+            try await eventually(within: 30) { left.hubs[0].knownChildren(on: "c").isEmpty }
             // A move that arrives is known to the registry a moment before the instance runs.
             for id in ids(90) { try await eventually(within: 30) { try await left.count(of: id) == 1 } }
         }
@@ -118,7 +118,7 @@ struct HubClusterTests {
             let hub = try Hub("h", on: node) { $0.processes = [Bench.self, Other.self, Subject.self] }
             try await running(node) {
                 let all = Cluster(hubs: cluster.hubs + [hub])
-                try await eventually(within: 30) { hub.children(on: "z").count > 20 }
+                try await eventually(within: 30) { hub.knownChildren(on: "z").count > 20 }
                 try await all.agree(on: Set(ids(120)))
                 for id in ids(120) { try await eventually(within: 30) { try await all.count(of: id) == 1 } }
             }
@@ -146,14 +146,14 @@ struct HubClusterTests {
                 var calls = 0
                 while !Task.isCancelled {
                     for id in ids(50) {
-                        _ = try await withDeadline(.seconds(30)) { try await hub.process(id, as: Bench.self).value }
+                        _ = try await withCallDeadline(.seconds(30)) { try await hub.process(id, as: Bench.self).value }
                         calls += 1
                     }
                 }
                 return calls
             }
             try await running(node) {
-                try await eventually(within: 30) { other.children(on: "z").count > 10 }
+                try await eventually(within: 30) { other.knownChildren(on: "z").count > 10 }
                 callers.cancel()
                 _ = try? await callers.value
             }

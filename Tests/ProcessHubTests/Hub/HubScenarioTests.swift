@@ -14,15 +14,15 @@ struct HubScenarioTests {
     func views(count: Int) async throws {
         try await Cluster.run(count) { cluster in
             let hub = cluster.hubs[0]
-            #expect(hub.children().isEmpty && !hub.isPartitioned)
+            #expect(hub.knownChildren().isEmpty && !hub.isPartitioned)
             #expect(hub.members.map(\.name) == cluster.nodes.map(\.name))
             let operation = hub.start([Child(Bench.self, id: "a text", .init(start: 3), tags: ["t"])])
             #expect(try await operation.result.ids == ["a text"])
             #expect(try await operation.result.ids == ["a text"])
             try await cluster.agree(on: ["a text"])
             for hub in cluster.hubs {
-                #expect(hub.lookup("a text") != nil && hub.lookup("another") == nil)
-                #expect(cluster.nodes.flatMap { hub.children(on: $0.name) } == hub.children())
+                #expect(hub.knownChild("a text") != nil && hub.knownChild("another") == nil)
+                #expect(cluster.nodes.flatMap { hub.knownChildren(on: $0.name) } == hub.knownChildren())
                 let made = try #require(hub.specification(of: "a text"))
                 #expect(made.kind == Bench.kind && made.tags == ["t"])
                 #expect(try made.arguments(of: Bench.self)?.start == 3)
@@ -41,8 +41,8 @@ struct HubScenarioTests {
         #expect(throws: HubError.self) { try Hub("h", on: node) }
         try await running(node) {
             _ = try await hub.start(Bench.self, id: "b", .init())
-            await hub.stop()
-            await hub.stop()
+            await hub.shutDown()
+            await hub.shutDown()
             #expect(await failure { try await hub.start(Bench.self, id: "c", .init()) }?.code == .nodeStopped)
             _ = try Hub("h", on: node)
         }

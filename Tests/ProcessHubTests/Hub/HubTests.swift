@@ -30,9 +30,9 @@ struct HubTests {
             let other = try await hub.start(Bench.self, id: "cafe\u{301}", .init(start: 2))
             #expect(try await one.value == 1)
             #expect(try await other.value == 2)
-            #expect(hub.children().count == 2)
+            #expect(hub.knownChildren().count == 2)
             try await hub.stop("caf\u{E9}")
-            #expect(hub.lookup("caf\u{E9}") == nil && hub.lookup("cafe\u{301}") != nil)
+            #expect(hub.knownChild("caf\u{E9}") == nil && hub.knownChild("cafe\u{301}") != nil)
             #expect(try await other.value == 2)
         }
     }
@@ -40,24 +40,24 @@ struct HubTests {
     @Test("a child that is started can be looked up, called and stopped")
     func lifecycle() async throws {
         try await hub { hub in
-            #expect(hub.lookup("c") == nil)
+            #expect(hub.knownChild("c") == nil)
             let bench = try await hub.start(
                 Bench.self, id: "c", .init(start: 5), metadata: ["n": 1], tags: ["billing"])
-            let entry = try #require(hub.lookup("c"))
+            let entry = try #require(hub.knownChild("c"))
             #expect(Bench.kind.rawValue == String(describing: Bench.self))
             #expect(entry.kind == Bench.kind && entry.tags == ["billing"] && entry.metadata == ["n": 1])
             #expect(entry.host?.node == "a" && entry.hosts.count == 1)
             let made = try #require(hub.specification(of: "c"))
             #expect(try made.arguments(of: Bench.self)?.start == 5)
             #expect(made.metadata == ["n": 1] && made.tags == ["billing"] && made.restart == .permanent)
-            #expect(hub.children(with: ["n": 1]) == [entry] && hub.children(with: ["n": 2]).isEmpty)
+            #expect(hub.knownChildren(with: ["n": 1]) == [entry] && hub.knownChildren(with: ["n": 2]).isEmpty)
             #expect(!hub.isLocked && hub.specification(of: "d") == nil)
             #expect(try await bench.increment(by: 1) == 6)
             #expect(try await bench.fence() == entry.host?.epoch)
             #expect(try await bench.tags() == ["billing"])
             try await hub.stop("c")
-            #expect(hub.lookup("c") == nil && hub.children().isEmpty && hub.tagged("billing").isEmpty)
-            #expect(hub.specification(of: "c") == nil && hub.children(with: ["n": 1]).isEmpty)
+            #expect(hub.knownChild("c") == nil && hub.knownChildren().isEmpty && hub.tagged("billing").isEmpty)
+            #expect(hub.specification(of: "c") == nil && hub.knownChildren(with: ["n": 1]).isEmpty)
             let error = await failure { try await bench.value }
             #expect(error?.code == .unknownProcess && error?.outcome == .notExecuted)
             #expect(hub.node.calls.table.instances().isEmpty)
@@ -73,8 +73,8 @@ struct HubTests {
             let result = try await operation.result
             #expect(result.status == .ok && result.ids == children.map(\.id) && result.nodes == ["a"])
             #expect(try await again == result.ids)
-            #expect(Set(hub.children().map(\.id)) == Set(result.ids))
-            #expect(hub.children(on: "a").count == 1_000 && hub.children(on: "b").isEmpty)
+            #expect(Set(hub.knownChildren().map(\.id)) == Set(result.ids))
+            #expect(hub.knownChildren(on: "a").count == 1_000 && hub.knownChildren(on: "b").isEmpty)
             #expect(
                 Set(hub.tagged("t3").map(\.id)) == Set(stride(from: 3, to: 1_000, by: 10).map { ChildID("n-\($0)") }))
             for reference in try result.processes(as: Bench.self).suffix(3) {
@@ -82,9 +82,9 @@ struct HubTests {
             }
             let stopped = try await hub.stop(result.ids).result
             #expect(stopped.status == .ok && stopped.ids == result.ids && stopped.nodes == ["a"])
-            #expect(hub.children().isEmpty)
+            #expect(hub.knownChildren().isEmpty)
             hub.start([Child(Bench.self, id: "nobody-waits", .init())])
-            try await eventually(within: 30) { hub.lookup("nobody-waits")?.host != nil }
+            try await eventually(within: 30) { hub.knownChild("nobody-waits")?.host != nil }
         }
     }
 
@@ -117,7 +117,7 @@ struct HubTests {
             let strict = try await hub.start(
                 ["e", "f", "e"].map { Child(Bench.self, id: $0, .init()) }, options: .init(onFailure: .rollBack)
             ).result
-            #expect(strict.ids.isEmpty && hub.lookup("e") == nil && hub.lookup("f") == nil)
+            #expect(strict.ids.isEmpty && hub.knownChild("e") == nil && hub.knownChild("f") == nil)
             #expect(strict.errors.map(\.error.code) == [.alreadyStarted] && strict.rolledBack.count == 2)
         }
     }
@@ -133,7 +133,7 @@ struct HubTests {
             #expect(result.ids == ["good"])
             #expect(result.errors.map(\.error.code) == [.startFailed, .unknownKind])
             #expect(result.errors.first?.node == "a")
-            #expect(Set(hub.children().map(\.id)) == ["good"])
+            #expect(Set(hub.knownChildren().map(\.id)) == ["good"])
             _ = try await hub.start(Bench.self, id: "bad", .init(start: 3))
             #expect(try await hub.process("bad", as: Bench.self).value == 3)
         }
@@ -148,7 +148,7 @@ struct HubTests {
             let result = try await hub.start(batch, options: .init(onFailure: .rollBack)).result
             #expect(result.isRolledBack && result.status == .failed)
             #expect(result.errors.map(\.child) == ["bad"] && result.rolledBack == ["good"])
-            try await eventually(within: 30) { hub.children().isEmpty && hub.node.calls.table.instances().isEmpty }
+            try await eventually(within: 30) { hub.knownChildren().isEmpty && hub.node.calls.table.instances().isEmpty }
         }
     }
 
@@ -188,14 +188,14 @@ struct HubTests {
     func update() async throws {
         try await hub { hub in
             let bench = try await hub.start(Bench.self, id: "c", .init(), metadata: ["n": 1], tags: ["old"])
-            let epoch = hub.lookup("c")?.host?.epoch
+            let epoch = hub.knownChild("c")?.host?.epoch
             try await hub.update("c", tags: ["new"])
             #expect(hub.tagged("old").isEmpty && hub.tagged("new").map(\.id) == ["c"])
-            #expect(hub.lookup("c")?.metadata == ["n": 1])
+            #expect(hub.knownChild("c")?.metadata == ["n": 1])
             try await hub.update("c", metadata: [:])
-            #expect(hub.lookup("c")?.metadata == [:] && hub.lookup("c")?.tags == ["new"])
+            #expect(hub.knownChild("c")?.metadata == [:] && hub.knownChild("c")?.tags == ["new"])
             #expect(try await bench.tags() == ["new"])
-            #expect(hub.lookup("c")?.host?.epoch == epoch)
+            #expect(hub.knownChild("c")?.host?.epoch == epoch)
             #expect(await failure { try await hub.update("ghost", tags: []) }?.code == .unknownProcess)
         }
     }
@@ -227,7 +227,7 @@ struct HubTests {
         try await hub {
             $0.children = children
         } _: { hub in
-            try await eventually(within: 30) { hub.children().filter { $0.host != nil }.count == 10 }
+            try await eventually(within: 30) { hub.knownChildren().filter { $0.host != nil }.count == 10 }
             #expect(try await hub.process("boot-7", as: Bench.self).value == 7)
         }
     }
@@ -284,9 +284,9 @@ struct SupervisionTests {
             let latch = Latch()
             let script = failing(at: latch)
             let subject = try await start("s", script, policy, on: hub)
-            let first = try #require(hub.lookup("s")?.host?.epoch)
+            let first = try #require(hub.knownChild("s")?.host?.epoch)
             latch.open()
-            try await eventually(within: 30) { hub.lookup("s")?.host.map { $0.epoch > first } ?? false }
+            try await eventually(within: 30) { hub.knownChild("s")?.host.map { $0.epoch > first } ?? false }
             #expect(try await subject.touch() == 1)
             try await eventually(within: 30) { script.journal.entries.count { $0 == "run" } == 2 }
             #expect(script.journal.entries == ["init", "run", "terminate failed: Broken()", "init", "run"])
@@ -306,7 +306,7 @@ struct SupervisionTests {
                 // It may be gone before anybody is told that it was started.
                 let subject = try? await start(id, script, policy, on: hub)
                 if number == 0 { #expect(try await subject?.stopAndGoOn() == 7) }
-                try await eventually { hub.lookup(id) == nil && hub.node.calls.table.instances().isEmpty }
+                try await eventually { hub.knownChild(id) == nil && hub.node.calls.table.instances().isEmpty }
                 #expect(script.journal.entries.last == "terminate stopped")
             }
             // A restart would have come by now: the first does not wait.
@@ -319,12 +319,12 @@ struct SupervisionTests {
     func temporary() async throws {
         try await hub { hub in
             let neighbour = try await hub.start(Bench.self, id: "n", .init(start: 3))
-            let epoch = hub.lookup("n")?.host?.epoch
+            let epoch = hub.knownChild("n")?.host?.epoch
             let script = Subject.Script(body: { _ in throw Subject.Broken() })
             _ = try? await start("t", script, .temporary, on: hub)
-            try await eventually(within: 30) { hub.lookup("t") == nil }
+            try await eventually(within: 30) { hub.knownChild("t") == nil }
             #expect(script.journal.entries.count { $0 == "init" } == 1)
-            #expect(try await neighbour.value == 3 && hub.lookup("n")?.host?.epoch == epoch)
+            #expect(try await neighbour.value == 3 && hub.knownChild("n")?.host?.epoch == epoch)
         }
     }
 
@@ -339,12 +339,12 @@ struct SupervisionTests {
                 let count = script.journal.entries.count { $0 == "init" }
                 defer { last = count }
                 try await Task.sleep(for: .milliseconds(600))
-                return count >= 3 && count == last && hub.lookup("q")?.host == nil
+                return count >= 3 && count == last && hub.knownChild("q")?.host == nil
             }
-            #expect(hub.lookup("q") != nil)
+            #expect(hub.knownChild("q") != nil)
             #expect(try await neighbour.increment(by: 1) == 1)
             try await hub.stop("q")
-            #expect(hub.lookup("q") == nil)
+            #expect(hub.knownChild("q") == nil)
         }
     }
 
@@ -356,7 +356,7 @@ struct SupervisionTests {
             let subject = try await start("s", script, .permanent, on: hub)
             latch.open()
             while !script.journal.entries.contains("terminate failed: Broken()") { _ = try await subject.touch() }
-            #expect(try await withDeadline(.seconds(30)) { try await subject.touch() } == 1)
+            #expect(try await withCallDeadline(.seconds(30)) { try await subject.touch() } == 1)
         }
     }
 
@@ -368,7 +368,7 @@ struct SupervisionTests {
                 let script = Subject.Script(body: { _ in throw Subject.Broken() })
                 _ = try? await start(id, script, .permanent, on: hub)
                 try await hub.stop(id)
-                #expect(hub.lookup(id) == nil)
+                #expect(hub.knownChild(id) == nil)
                 let count = script.journal.entries.count { $0 == "init" }
                 try await Task.sleep(for: .milliseconds(60))
                 #expect(script.journal.entries.count { $0 == "init" } == count)

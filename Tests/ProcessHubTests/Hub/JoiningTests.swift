@@ -74,7 +74,7 @@ struct JoiningTests {
             let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }
             let early = Task { await failure { try await hub.whenReady() } }
             try await node.run {
-                #expect(Set(hub.children().map(\.id)) == Set(ids(100)))
+                #expect(Set(hub.knownChildren().map(\.id)) == Set(ids(100)))
                 #expect(node.members.count == 3)
                 try await node.whenReady()
                 #expect(await early.value == nil)
@@ -106,12 +106,12 @@ struct JoiningTests {
         try await Cluster.run(2) { cluster in
             let late = try cluster.nodes.map { try Hub("late", on: $0) { $0.processes = [Bench.self] } }
             _ = try await late[0].start(benches(40), options: .init(deadline: patience)).result.get()
-            try await eventually { late.allSatisfy { $0.members.count == 2 && $0.lookup("c-7") != nil } }
+            try await eventually { late.allSatisfy { $0.members.count == 2 && $0.knownChild("c-7") != nil } }
             for hub in late {
                 #expect(try await hub.process("c-7", as: Bench.self).value == 7)
-                try await eventually { !hub.children(on: hub.node.name).isEmpty }
+                try await eventually { !hub.knownChildren(on: hub.node.name).isEmpty }
             }
-            #expect(cluster.hubs[0].children().isEmpty)
+            #expect(cluster.hubs[0].knownChildren().isEmpty)
             #expect(await failure { try Hub("late", on: cluster.nodes[0]) }?.code == .invalidConfiguration)
         }
     }
@@ -163,7 +163,7 @@ struct JoiningTests {
                 }
             }
             try await joining(cluster, [Sluggish.self]) { other in
-                try await eventually { !other.children(on: "z").isEmpty }
+                try await eventually { !other.knownChildren(on: "z").isEmpty }
                 for id in ids { try await other.process(id, as: Sluggish.self).touch() }
             }
             for id in ids { try await hub.process(id, as: Sluggish.self).touch() }

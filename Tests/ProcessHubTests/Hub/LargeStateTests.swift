@@ -92,7 +92,7 @@ struct LargeStateTests {
             let other = try Hub("h", on: node) { $0.processes = [Hoard.self, LongShelf.self, Tally.self] }
             try await running(node) {
                 try await eventually(within: 60) {
-                    Set(other.children(on: "z").map(\.id)).isSuperset(of: [hoard, shelf])
+                    Set(other.knownChildren(on: "z").map(\.id)).isSuperset(of: [hoard, shelf])
                 }
                 #expect(try await hub.process(hoard, as: Hoard.self).wholeCount == Self.bytes)
                 #expect(try await hub.process(hoard, as: Hoard.self).isHandedOver)

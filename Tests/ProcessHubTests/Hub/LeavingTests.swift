@@ -36,7 +36,7 @@ struct LeavingTests {
             cluster.nodes[0].leave()
             cluster.nodes[1].leave()
             for id in ids { #expect(try await hub.process(id, as: Tally.self).add() == 2) }
-            try await eventually(within: 30) { hub.children(on: "c").count == ids.count && hub.members.count == 1 }
+            try await eventually(within: 30) { hub.knownChildren(on: "c").count == ids.count && hub.members.count == 1 }
             for id in ids { #expect(try await hub.process(id, as: Tally.self).add() == 3) }
         }
     }
@@ -48,7 +48,7 @@ struct LeavingTests {
             let book = try await hub.start(Tally.self, id: "book")
             try await hub.move("book", to: "a")
             _ = try await hub.start((0..<20).map { Child(Guest.self, id: "g-\($0)", .init()) }).result.get()
-            let guests = hub.children(on: "a").count - 1
+            let guests = hub.knownChildren(on: "a").count - 1
             try await cluster.leave("a")
             #expect(guests > 0)
             #expect(try await book.value == guests)
@@ -69,7 +69,7 @@ struct LeavingTests {
             settings.maximumGracefulShutdownDuration = .milliseconds(20)
             let services = ServiceGroup(configuration: settings)
             async let end: Void = services.run()
-            try await eventually(within: 30) { other.children(on: "z").count > 10 }
+            try await eventually(within: 30) { other.knownChildren(on: "z").count > 10 }
             for id in ids { _ = try await hub.process(id, as: Tally.self).add() }
             await services.triggerGracefulShutdown()
             try await end

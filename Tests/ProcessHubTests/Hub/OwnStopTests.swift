@@ -36,7 +36,7 @@ struct OwnStopTests {
                     }))
             }
             let result = try await hub.start(parents, options: StartOptions(deadline: patience)).result
-            #expect(result.status == .ok && hub.children().count { $0.host != nil } == 2 * count)
+            #expect(result.status == .ok && hub.knownChildren().count { $0.host != nil } == 2 * count)
         }
     }
 
@@ -48,7 +48,7 @@ struct OwnStopTests {
                 journal: journal,
                 act: {
                     try await hub.stop("s", options: options)
-                    #expect(hub.lookup("s") == nil)
+                    #expect(hub.knownChild("s") == nil)
                     try await Task.sleep(for: .milliseconds(5))  // nobody has cancelled it
                     journal.note("returns")
                 })
@@ -71,7 +71,7 @@ struct OwnStopTests {
             _ = try await hub.start(Bench.self, id: "other", .init())
             let callee = try hub.process("s", as: Subject.self)
             #expect(try await hub.process("caller", as: Subject.self).pass(to: callee) == 9)
-            #expect(hub.children().isEmpty)
+            #expect(hub.knownChildren().isEmpty)
             try await eventually { hub.node.calls.table.instances().isEmpty }
         }
     }
@@ -88,7 +88,7 @@ struct OwnStopTests {
             _ = try await hub.start([child("c", end)]).result.get()
             _ = try await hub.process("c", as: Subject.self).stopAndGoOn()
             try await eventually { journals.allSatisfy { $0.entries.last == "terminate stopped" } }
-            try await eventually { hub.children().isEmpty }
+            try await eventually { hub.knownChildren().isEmpty }
         }
     }
 
@@ -97,7 +97,7 @@ struct OwnStopTests {
         for number in 0..<200 {
             let id = ChildID("\(name)\(number)")
             _ = try await hub.start([child(id, script)]).result.get()
-            if hub.lookup(id)?.host?.node == hub.node.name { return try hub.process(id, as: Subject.self) }
+            if hub.knownChild(id)?.host?.node == hub.node.name { return try hub.process(id, as: Subject.self) }
         }
         throw Subject.Broken()
     }
@@ -110,7 +110,7 @@ struct OwnStopTests {
             let script = Subject.Script(act: { try await far.stop(caller.id.child, options: options) })
             let callee = try await start("callee", on: far, script)
             #expect(try await caller.pass(to: callee) == 9)
-            #expect(far.lookup(caller.id.child) == nil)
+            #expect(far.knownChild(caller.id.child) == nil)
         }
     }
 }

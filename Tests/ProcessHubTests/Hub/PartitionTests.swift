@@ -110,7 +110,7 @@ struct PartitionTests {
                 updates: [.dead(MemberID("b", old), .silence)])
             host.membership.withLock { $0 }?.post(.received(.membership(news), from: "a", caller.calls.incarnation))
             try await eventually { host.calls.isRejoining(at: Clock.elapsed()) }
-            async let answer = withDeadline(.seconds(30)) { try await ticking.call() }
+            async let answer = withCallDeadline(.seconds(30)) { try await ticking.call() }
             try await eventually { caller.calls.sender.waiting.hasCallersOfProcesses }
             cut.members.withLock { $0 = [] }
             cluster.hubs[1].resetClusterSize()

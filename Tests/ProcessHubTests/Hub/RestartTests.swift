@@ -51,7 +51,9 @@ struct RestartTests {
         try await hub { hub in
             let stubborn = try await hub.start(Stubborn.self, id: "s")
             try await stubborn.end()
-            try await eventually { Stubborn.instances.load(ordering: .relaxed) >= 3 && hub.lookup("s")?.host != nil }
+            try await eventually {
+                Stubborn.instances.load(ordering: .relaxed) >= 3 && hub.knownChild("s")?.host != nil
+            }
         }
     }
 
@@ -72,15 +74,15 @@ struct RestartTests {
             let subject = try await hub.start(Subject.self, id: "s", .init(script))
             isAway.store(true, ordering: .relaxed)
             end.open()
-            try await eventually { hub.lookup("s")?.failures == 2 }
+            try await eventually { hub.knownChild("s")?.failures == 2 }
             #expect(await failure { try await hub.restart("s") }?.code == .startFailed)
-            try await eventually { hub.lookup("s")?.failures == 3 }
+            try await eventually { hub.knownChild("s")?.failures == 3 }
             isAway.store(false, ordering: .relaxed)
             try await hub.restart("s")
-            let first = try #require(hub.lookup("s"))
+            let first = try #require(hub.knownChild("s"))
             #expect(first.failures == 0 && first.host != nil)
             try await hub.restart("s")
-            let second = try #require(hub.lookup("s")?.host?.epoch)
+            let second = try #require(hub.knownChild("s")?.host?.epoch)
             #expect(second > first.host?.epoch ?? .none)
             #expect(try await subject.touch() == 1)
             #expect(await failure { try await hub.restart("nobody") }?.code == .unknownProcess)
@@ -93,10 +95,10 @@ struct RestartTests {
             let script = Subject.Script(act: { try await hub.restart("s", deadline: patience) })
             _ = try await hub.start([Child(Subject.self, id: "s", .init(script), shutdown: patience)]).result.get()
             let subject = try hub.process("s", as: Subject.self)
-            let before = try #require(hub.lookup("s")?.host?.epoch)
+            let before = try #require(hub.knownChild("s")?.host?.epoch)
             #expect(try await subject.act() == 9)
             #expect(try await subject.touch() == 1)
-            let after = try #require(hub.lookup("s")?.host?.epoch)
+            let after = try #require(hub.knownChild("s")?.host?.epoch)
             #expect(after > before)
         }
     }
@@ -107,9 +109,9 @@ struct RestartTests {
             let ids = (0..<10).map { ChildID("b-\($0)") }
             _ = try await cluster.hubs[0].start(ids.map { Child(Bench.self, id: $0, .init(start: 1)) }).result.get()
             for id in ids {
-                let before = try #require(cluster.hubs[0].lookup(id)?.host?.epoch)
+                let before = try #require(cluster.hubs[0].knownChild(id)?.host?.epoch)
                 for hub in cluster.hubs { try await hub.restart(id) }
-                let after = try #require(cluster.hubs[1].lookup(id)?.host?.epoch)
+                let after = try #require(cluster.hubs[1].knownChild(id)?.host?.epoch)
                 #expect(after > before)
                 #expect(try await cluster.hubs[1].process(id, as: Bench.self).value == 1)
             }

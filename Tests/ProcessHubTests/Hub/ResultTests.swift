@@ -33,7 +33,7 @@ struct ResultTests {
         #expect(result.status == .ok && result.errors.isEmpty && !result.isRolledBack)
         #expect(try result.get().map(\.child) == ["a", "b", "c"])
         #expect(result.ids == ["a", "b", "c"] && result.nodes == ["n", "m"] && result.node == "n")
-        #expect(result.first?.child == "a" && result.first?.holders == 2 && result.first?.host == Host(route("n")))
+        #expect(result.first?.child == "a" && result.first?.holders == 2 && result.first?.host == ChildHost(route("n")))
         #expect(try result.process(as: Bench.self)?.id == ProcessID(hub: "h", child: "a"))
         #expect(try result.processes(as: Bench.self).map(\.id.child) == ["a", "b", "c"])
     }

@@ -30,7 +30,7 @@ struct SelfStopTests {
             let hub = cluster.hubs[0]
             let errand = try await hub.start(Errand.self, id: "e")
             try await eventually { (try? await errand.count()) == 1 }
-            try await hub.move("e", to: hub.lookup("e")?.host?.node == "a" ? "b" : "a")
+            try await hub.move("e", to: hub.knownChild("e")?.host?.node == "a" ? "b" : "a")
             try await eventually { (try? await errand.count()) == 2 }
         }
     }

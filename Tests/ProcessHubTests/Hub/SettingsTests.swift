@@ -59,7 +59,7 @@ struct SettingsTests {
             cluster.nodes[1].cordon()
             if leaves { cluster.nodes[2].leave() } else { await cluster.hubs[2].crash() }
             for hub in cluster.hubs.prefix(2) {
-                try await eventually(within: 30) { Set(hub.children().map(\.id)) == ["waits", "stays"] }
+                try await eventually(within: 30) { Set(hub.knownChildren().map(\.id)) == ["waits", "stays"] }
             }
             #expect(await failure { try await hub.process("t-1", as: Bench.self).value }?.code == .unknownProcess)
             #expect(try await hub.process("stays", as: Bench.self).value == 0)
@@ -79,10 +79,11 @@ struct SettingsTests {
             let active = try hub.replicas("c", as: Bench.self).filter { $0.role == .active }.map(\.node)
             #expect(active.count == (model == .activeActive ? 2 : 1) && result.nodes == active)
             let entries = [
-                hub.lookup("c"), hub.children().first, hub.tagged("t").first, hub.children(with: ["n": 1]).first,
+                hub.knownChild("c"), hub.knownChildren().first, hub.tagged("t").first,
+                hub.knownChildren(with: ["n": 1]).first,
             ]
             #expect(entries.allSatisfy { $0?.hosts.map(\.node) == active })
-            #expect(cluster.nodes.map(\.name).filter { !hub.children(on: $0).isEmpty } == active.sorted())
+            #expect(cluster.nodes.map(\.name).filter { !hub.knownChildren(on: $0).isEmpty } == active.sorted())
             #expect(try await hub.stop(["c"]).result.nodes == active)
         }
     }

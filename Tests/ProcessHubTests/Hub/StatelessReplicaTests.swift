@@ -13,7 +13,7 @@ struct StatelessReplicaTests {
         } body: { cluster in
             #expect(try await cluster.hubs[0].start(Meter.self, id: "m").add(1) == 1)
             try await cluster.agree(on: ["m"])
-            let host = cluster.hubs[0].lookup("m")?.host?.node
+            let host = cluster.hubs[0].knownChild("m")?.host?.node
             let other = try #require(cluster.hubs.first { $0.node.name != host })
             try #require(cluster.nodes.first { $0.name == host }).leave()
             try await eventually { other.members.count == 2 }

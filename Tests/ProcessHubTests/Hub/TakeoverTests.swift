@@ -86,7 +86,7 @@ struct TakeoverTests {
             for number in 1...50 { #expect(try await counter.add() == number) }
             await cluster.hubs[1].crash()
             cluster.nodes[0].uncordon()
-            try await eventually { cluster.hubs[0].lookup("c")?.host?.node == "a" }
+            try await eventually { cluster.hubs[0].knownChild("c")?.host?.node == "a" }
             #expect(try await counter.add() == 51)
         }
     }
@@ -102,7 +102,7 @@ struct TakeoverTests {
             try await hub.move("t", to: "b")
             try await eventually { hub.runtime.durability.standbys.isReady("t") }
             await cluster.hubs[1].crash()
-            try await eventually { hub.lookup("t")?.host?.node == "a" }
+            try await eventually { hub.knownChild("t")?.host?.node == "a" }
             #expect(try await till.ownCurrency() == "EUR")
         }
     }
@@ -137,7 +137,8 @@ struct TakeoverTests {
             let passive = ProcessID(hub: hub.id.ofCopies, child: "p")
             for (count, host) in zip(1..., ["a", "b", "c", "a"] as [NodeName]) {
                 try await hub.move("p", to: host)
-                #expect(try await withDeadline(Limits.copyResend - .seconds(1)) { try await process.add() } == count)
+                #expect(
+                    try await withCallDeadline(Limits.copyResend - .seconds(1)) { try await process.add() } == count)
                 let named = { @Sendable in try? hub.replicas("p", as: SlowToEnd.self).dropFirst().map(\.node) }
                 try await eventually(within: 20) {
                     cluster.nodes.filter { $0.calls.table.instance(passive) != nil }.map(\.name) == named()

@@ -40,7 +40,7 @@ struct TerminationEpochTests {
             try await eventually {
                 cluster.hubs.contains { $0.runtime.durability.standbys.isReady("copied") }
             }
-            let active = try #require(hub.lookup("copied")?.host?.epoch)
+            let active = try #require(hub.knownChild("copied")?.host?.epoch)
             try await hub.stop("copied")
             try await eventually { LastWriter.epochs.withLock { $0["copied"]?.count } == 2 }
             #expect(LastWriter.epochs.withLock { $0["copied"]?.sorted() } == [Epoch.none, active])
@@ -54,7 +54,7 @@ struct TerminationEpochTests {
         } body: { cluster in
             let hub = cluster.hubs[0]
             try await hub.start(LastWriter.self, id: "fixed", false)
-            let other: NodeName = hub.lookup("fixed")?.host?.node == "a" ? "b" : "a"
+            let other: NodeName = hub.knownChild("fixed")?.host?.node == "a" ? "b" : "a"
             _ = await failure { try await hub.move("fixed", to: other, deadline: .seconds(1)) }
             try await eventually { LastWriter.epochs.withLock { $0["fixed"] } != nil }
             #expect(LastWriter.epochs.withLock { $0["fixed"]?.first } == Epoch.none)

@@ -49,7 +49,7 @@ struct InstancesTests {
             let prescribed = script
             let errand = Task(priority: .background) {
                 try await Subject.$inherited.withValue("a stranger's") {
-                    try await withDeadline(patience) {
+                    try await withCallDeadline(patience) {
                         _ = try await hub.place("s", prescribed)
                         try await eventually { journal.entries.contains { $0.hasPrefix("body") } }
                         _ = await hub.remove("s")
@@ -124,7 +124,7 @@ struct InstancesTests {
             let route = try await pair.far.place("s", script)
             pair.near.learn("s", kind: Subject.kind, at: route)
             let subject = try pair.near.process("s", as: Subject.self)
-            let error = await failure { try await withDeadline(.seconds(30)) { try await subject.stopAndStay() } }
+            let error = await failure { try await withCallDeadline(.seconds(30)) { try await subject.stopAndStay() } }
             #expect(error?.code == .processStopped)
             try await eventually { script.journal.entries.last == "terminate stopped" }
         }

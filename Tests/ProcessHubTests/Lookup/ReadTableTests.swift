@@ -129,7 +129,7 @@ struct ReadTableTests {
         table.publish(
             desired(at: route("a", 2), route("b", 1), tags: ["x", "y"], metadata: ["n": 1]), of: child)
         let entry = table.listing(child)
-        #expect(entry?.hosts == [Host(route("a", 2)), Host(route("b", 1))])
+        #expect(entry?.hosts == [ChildHost(route("a", 2)), ChildHost(route("b", 1))])
         #expect(entry?.tags == ["x", "y"] && entry?.metadata == ["n": 1] && entry?.kind == "k")
         #expect(table.listings(of: "h", on: "b").count == 1 && table.listings(of: "h", on: "c").isEmpty)
         table.publish(desired(at: route("a", 2), tags: ["y"]), of: child)

@@ -34,7 +34,7 @@ struct TurnWatchTests {
             #expect(told.entries.count == 1)
             long.cancel()
             _ = await long.value
-            let bounded = Task { try? await withDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
+            let bounded = Task { try? await withCallDeadline(.seconds(600)) { try await bench.wait(for: 600) } }
             try await eventually { instance.isBusy && instance.turnsOfCallers.isEmpty }
             lookAtAll()
             lookAtAll()

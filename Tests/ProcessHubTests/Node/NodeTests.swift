@@ -140,7 +140,7 @@ struct NodeTests {
         hub.learn("c", kind: Bench.kind, at: nil)
         let bench = try hub.process("c", as: Bench.self)
         let begun = ContinuousClock.now
-        let call = Task { await failure { try await withDeadline(.seconds(3_600)) { try await bench.nothing() } } }
+        let call = Task { await failure { try await withCallDeadline(.seconds(3_600)) { try await bench.nothing() } } }
         #expect(await failure { try await node.run() }?.code == .invalidConfiguration)
         #expect(await call.value?.code == .nodeStopped)
         #expect(ContinuousClock.now - begun < .seconds(1_800))

@@ -86,7 +86,7 @@ struct NodeTrustTests {
             // The first refusal may come later than the deadline of the first call.
             try await eventually {
                 let begun = ContinuousClock.now
-                let error = await failure { try await withDeadline(.seconds(2)) { try await bench.nothing() } }
+                let error = await failure { try await withCallDeadline(.seconds(2)) { try await bench.nothing() } }
                 #expect(error?.code == .deadlineExceeded && error?.outcome == .notExecuted)
                 #expect(ContinuousClock.now - begun >= .seconds(2))
                 return error?.message.contains("authority") == true

@@ -28,11 +28,11 @@ struct OwnershipTests {
             #expect(register.state.withLock { $0.entries.count } == 300)
             let process = try cluster.hubs[0].process("c-1", as: Bench.self)
             let before = try await process.fence()
-            let host = try #require(cluster.hubs[0].lookup("c-1")?.host?.node)
+            let host = try #require(cluster.hubs[0].knownChild("c-1")?.host?.node)
             try await cluster.hubs[0].move("c-1", to: host == "a" ? "b" : "a")
             #expect(try await process.fence() > before)
             cluster.nodes[1].leave()
-            try await eventually { cluster.hubs[0].children().allSatisfy { $0.hosts.map(\.node) == ["a"] } }
+            try await eventually { cluster.hubs[0].knownChildren().allSatisfy { $0.hosts.map(\.node) == ["a"] } }
             #expect(try await process.fence() > before)
             // The node gave its lease back.
             try await eventually { register.state.withLock { $0.leases.values.count { $0 > .now } } == 1 }

@@ -26,7 +26,7 @@ distributed actor Chief: HubProcess {
         return try await bench.value
     }
 
-    distributed func staff() -> [ChildID] { hub?.children().map(\.id).sorted() ?? [] }
+    distributed func staff() -> [ChildID] { hub?.knownChildren().map(\.id).sorted() ?? [] }
     distributed func dismiss(_ id: ChildID) async throws { try await context.hub.stop(id) }
 }
 
@@ -50,7 +50,7 @@ struct ContextTests {
             #expect(try await chief.hire("clerk") == 8)
             #expect(try await chief.staff() == ["chief", "clerk", "deputy"])
             try await chief.dismiss("deputy")
-            #expect(hub.lookup("deputy") == nil)
+            #expect(hub.knownChild("deputy") == nil)
             await #expect(throws: RemoteError.self) { try await chief.dismiss("deputy") }
         }
     }

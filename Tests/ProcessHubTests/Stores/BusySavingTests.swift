@@ -71,7 +71,7 @@ struct BusySavingTests {
             try await cluster.hubs[0].move("c", to: "b")
             let instance = try #require(cluster.nodes[1].calls.table.instance(ProcessID(hub: "h", child: "c")))
             let target = try cluster.hubs[caller].process("c", as: SystemTarget.self)
-            let early = Task { try await withDeadline(.seconds(30)) { try await target.work(until: first) } }
+            let early = Task { try await withCallDeadline(.seconds(30)) { try await target.work(until: first) } }
             await Barrier.named("\(first) began").wait()
             let late = Task { try await target.work(until: second) }
             try await eventually { instance.readGate { $0.waitingCount } == 1 }
@@ -115,7 +115,7 @@ struct BusySavingTests {
             disk.set(isAway: true)
             defer { disk.set(isAway: false) }
             let error = await failure {
-                try await withDeadline(.seconds(1)) { try await lobby.withLocal { $0.enter() } }
+                try await withCallDeadline(.seconds(1)) { try await lobby.withLocal { $0.enter() } }
             }
             #expect(error?.outcome == .unknown)
         }
@@ -131,7 +131,9 @@ struct BusySavingTests {
             let lobby = try await cluster.hubs[0].start(Lobby.self, id: "l")
             let poll = Task { try await lobby.poll(until: "poll") }
             await Barrier.named("poll began").wait()
-            for count in 1...20 { #expect(try await withDeadline(.seconds(30)) { try await lobby.enter() } == count) }
+            for count in 1...20 {
+                #expect(try await withCallDeadline(.seconds(30)) { try await lobby.enter() } == count)
+            }
             let saved = try #require(try await cluster.hubs[0].runtime.storage?.load(["l"])["l"])
             #expect(try cluster.nodes[0].calls.codec.decode(Int.self, from: saved.state.bytes) == 20)
             Barrier.named("poll").open()

@@ -105,7 +105,7 @@ struct ForkTests {
                     }
                 #expect(try await tab.add(number) == [number])
             }
-            if idle != nil { try await eventually { hubs.allSatisfy { $0.children().isEmpty } } }
+            if idle != nil { try await eventually { hubs.allSatisfy { $0.knownChildren().isEmpty } } }
             try await join(hubs[0], hubs[1])
             try await eventually { (try? await hubs[0].process("t", as: Tab.self).add(0)) == [0, 1] }
             #expect(hubs.allSatisfy { $0.statesSetAside().isEmpty })
@@ -171,7 +171,7 @@ struct ForkTests {
         let alone = try hub("a", backup, waits: waits)
         try await running(alone.node) {
             if waits {
-                try await eventually { alone.lookup("m")?.failures ?? 0 > 1 }
+                try await eventually { alone.knownChild("m")?.failures ?? 0 > 1 }
                 alone.resetClusterSize()
             }
             try await eventually { await count("m", in: alone) == 1 }

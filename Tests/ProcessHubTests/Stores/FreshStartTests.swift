@@ -42,7 +42,7 @@ struct FreshStartTests {
                 if round >= 3 { try await hub.move("p", to: hubs[round / 3].node.name) }
                 #expect(try await purse.add(1) == 2)
                 try await purse.close()
-                try await eventually { hubs.allSatisfy { $0.lookup("p") == nil } }
+                try await eventually { hubs.allSatisfy { $0.knownChild("p") == nil } }
             }
         }
     }
@@ -59,10 +59,10 @@ struct FreshStartTests {
             try await eventually { hubs.allSatisfy { $0.members.count == hubs.count } }
             let purse = try await hubs[0].start(Purse.self, id: "p")
             #expect(try await purse.add(1) == 1)
-            try await hubs[0].move("p", to: hubs[0].lookup("p")?.host?.node == "a" ? "b" : "a")
+            try await hubs[0].move("p", to: hubs[0].knownChild("p")?.host?.node == "a" ? "b" : "a")
             #expect(try await purse.add(1) == 2)
             try await purse.close()
-            try await eventually { hubs.allSatisfy { $0.lookup("p") == nil } && store.isHolding }
+            try await eventually { hubs.allSatisfy { $0.knownChild("p") == nil } && store.isHolding }
             async let fresh = hubs[0].start(Purse.self, id: "p").add(1)
             try await eventually { store.readsWhileHolding > 0 }
             store.arrive.open()
@@ -79,12 +79,12 @@ struct FreshStartTests {
                 let start = hub.start(
                     [Child(Purse.self, id: id), Child(Unborn.self, id: ChildID("after-\(id)"))],
                     options: StartOptions(deadline: .seconds(60), onFailure: .rollBack))
-                try await eventually { hub.lookup(id)?.host != nil }
+                try await eventually { hub.knownChild(id)?.host != nil }
                 #expect(try await hub.process(id, as: Purse.self).add(1) == 1)
                 if round >= 3 { try await hub.move(id, to: hubs[round / 3].node.name) }
                 Unborn.failing.note("after-\(id)")
                 #expect(try await start.result.rolledBack.contains(id))
-                try await eventually { hubs.allSatisfy { $0.lookup(id) == nil } }
+                try await eventually { hubs.allSatisfy { $0.knownChild(id) == nil } }
                 #expect(try await hub.start(Purse.self, id: id).add(1) == 1)
             }
         }

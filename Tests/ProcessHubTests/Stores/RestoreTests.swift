@@ -136,10 +136,10 @@ extension RestoreTests {
             try await cluster.hub.backup(to: file)
         }
         try await withTestCluster(nodes: 2, store: .shared, configure: Self.kinds) { cluster in
-            let error = await #expect(throws: HubError.self) { try await cluster.hub.restore(from: self.file) }
+            let error = await #expect(throws: HubError.self) { try await cluster.hub.restoreBackup(from: self.file) }
             #expect(error?.code == .unknownKind && error?.outcome == .notExecuted)
             #expect(try await cluster.hub.stored().isEmpty)
-            let restored = try await cluster.hub.restore(from: file, options: .init(only: "a"))
+            let restored = try await cluster.hub.restoreBackup(from: file, options: .init(only: "a"))
             #expect(restored == 1)
         }
     }
@@ -159,7 +159,7 @@ extension RestoreTests {
                 let inbox = try await hubs[1].start(Inbox.self, id: "far")
                 try await inbox.add("own")
                 #expect(try await hubs[0].backup(to: file) == 1)
-                let error = await #expect(throws: HubError.self) { try await hubs[0].restore(from: self.file) }
+                let error = await #expect(throws: HubError.self) { try await hubs[0].restoreBackup(from: self.file) }
                 #expect(error?.code == .alreadyStarted)
             }
         }
@@ -219,7 +219,7 @@ extension RestoreTests {
                 try await inbox(id, in: cluster.hub, bytes: id == "j" ? 300_000 : 0)
             }
             try await cluster.advance(by: .seconds(100))
-            try #require(cluster.hub.lookup("j") == nil)
+            try #require(cluster.hub.knownChild("j") == nil)
             #expect(try await cluster.hub.backup(to: file) == 3)
             try await body(cluster)
         }
@@ -240,10 +240,10 @@ extension RestoreTests {
             let error = await #expect(throws: IncompleteBackup.self) { try await hub.backup(to: self.file) }
             #expect(error?.unreadable.map(\.child) == ["j"] && error?.path == file + ".incomplete")
             #expect(FileManager.default.contents(atPath: file) == complete)
-            #expect(try await hub.restore(from: file + ".incomplete", options: .init(existing: .overwrite)) == 2)
+            #expect(try await hub.restoreBackup(from: file + ".incomplete", options: .init(existing: .overwrite)) == 2)
 
-            #expect(try await hub.restore(from: file, options: .init(existing: .keep)) == 0)
-            #expect(try await hub.restore(from: file, options: .init(existing: .overwrite, only: "j")) == 1)
+            #expect(try await hub.restoreBackup(from: file, options: .init(existing: .keep)) == 0)
+            #expect(try await hub.restoreBackup(from: file, options: .init(existing: .overwrite, only: "j")) == 1)
             try await eventually { (try? await self.words("j", in: hub)) == ["own"] }
             try await cluster.advance(by: .seconds(100))
 
@@ -281,7 +281,7 @@ extension RestoreTests {
         } body: { cluster in
             try await inbox("j", in: cluster.hub, sleeps: sleeps, bytes: 300_000)
             let key = StoredRecord.Key(hub: cluster.hub.id, part: .state, child: "j")
-            let host = cluster.hub.lookup("j")?.host?.node
+            let host = cluster.hub.knownChild("j")?.host?.node
             let holder = try #require(disks.first { $0.key != host && !$0.value.records.read([key]).isEmpty })
             try await body(cluster, holder.key, disks)
         }
@@ -312,7 +312,7 @@ extension RestoreTests {
     @Test("damaged copies do not keep a process from a whole one, unless they are later", arguments: [true, false])
     func twoDamaged(isWholeLatest: Bool) async throws {
         try await withHolder(sleeps: true) { cluster, holder, disks in
-            let (hub, host) = (cluster.hub, try #require(cluster.hub.lookup("j")?.host?.node))
+            let (hub, host) = (cluster.hub, try #require(cluster.hub.knownChild("j")?.host?.node))
             try await cluster.crash(holder)
             try await hub.process("j", as: Inbox.self).add("later")
             try await cluster.advance(by: .seconds(100))
@@ -346,7 +346,7 @@ extension RestoreTests {
         try await withSleepers(on: disks) { cluster in
             try disks[0].damage(damage, "j", of: cluster.hub.id)
             #expect(try await cluster.hub.backup(to: file) == 3)
-            try await cluster.hub.restore(from: file, options: .init(existing: .overwrite))
+            try await cluster.hub.restoreBackup(from: file, options: .init(existing: .overwrite))
             #expect(try await words("j", in: cluster.hub) == ["own"])
         }
     }

@@ -105,7 +105,7 @@ extension RestoredSendsTests {
             }
             try await site.backUp(hub.id, to: file, .init(holdsDeliveries: holds))
             try await expect([109, 91], in: cluster)
-            try await hub.restore(from: file, options: overwrite)
+            try await hub.restoreBackup(from: file, options: overwrite)
             try await expect(holds ? [110, 90] : [100, 91], in: cluster)
         }
     }
@@ -130,7 +130,7 @@ extension RestoredSendsTests {
             #expect(try StoredForm.states(in: batch).allSatisfy { !$0.child.isSystem })
             #expect(try BackupEntry.entries(in: batch).count { $0.child.kind == .heir } == 2)
 
-            try await hub.restore(from: file, options: overwrite)
+            try await hub.restoreBackup(from: file, options: overwrite)
             try await expect([100, 110], in: cluster)
         }
     }
@@ -142,7 +142,7 @@ extension RestoredSendsTests {
             try await cluster.settle()
             let site = WatchedSite(hub) { if $0 == "after a" { try await cluster.advance(by: .seconds(30)) } }
             try await site.backUp(hub.id, to: file)
-            try await hub.restore(from: file, options: overwrite)
+            try await hub.restoreBackup(from: file, options: overwrite)
             try await expect([99, 101], in: cluster)
         }
     }
@@ -195,7 +195,7 @@ extension RestoredSendsTests {
             try await cluster.restartAll(crashing: true)
             await expectClosed(cluster.hub)
             try await cluster.crash("b")
-            try await cluster.hub.restore(from: file, options: overwrite)
+            try await cluster.hub.restoreBackup(from: file, options: overwrite)
             try await cluster.restart("b")
             #expect(try await balances(cluster.hub(on: "b")) == [100, 100])
             #expect(try await account("other", cluster.hub).balance == 1)
@@ -215,7 +215,7 @@ extension RestoredSendsTests {
             try await account("new", hub).pay(10, to: "z")
             try await account("gone", hub).pay(20, to: "z")
             try await hub.stop("gone")
-            try await hub.restore(from: file, options: .init(existing: .overwrite, removesOthers: removes))
+            try await hub.restoreBackup(from: file, options: .init(existing: .overwrite, removesOthers: removes))
             try await expect([100, removes ? 100 : 130], in: cluster)
             #expect(try await hub.stored().map(\.id) == (removes ? ["a", "z"] : ["a", "new", "young", "z"]))
         }
@@ -229,12 +229,12 @@ extension RestoredSendsTests {
             $0.children = [Child(Donor.self, id: "donor")]
         } body: { cluster in
             try await cluster.advance(by: .seconds(1))
-            try await cluster.hub.restore(from: file, options: .init(existing: .overwrite, removesOthers: true))
+            try await cluster.hub.restoreBackup(from: file, options: .init(existing: .overwrite, removesOthers: true))
             try await expect([100, 110], in: cluster)
             try await cluster.hub.backup(to: file)
             await interrupt(cluster.hub, at: "save")
             try await cluster.restart("b")
-            try await cluster.hub.restore(from: file, options: overwrite)
+            try await cluster.hub.restoreBackup(from: file, options: overwrite)
             try await expect([100, 121], in: cluster)
         }
     }
@@ -247,9 +247,9 @@ extension RestoredSendsTests {
             await expectClosed(hub, ["z"])
             try await account("a", hub).pay(1, to: "z")
             await #expect(throws: HubError.self) {
-                try await hub.restore(from: file, options: .init(existing: .overwrite, only: "a"))
+                try await hub.restoreBackup(from: file, options: .init(existing: .overwrite, only: "a"))
             }
-            try await hub.restore(from: file, options: options)
+            try await hub.restoreBackup(from: file, options: options)
             try await expect([99, 101], in: cluster)
         }
     }
@@ -267,7 +267,7 @@ extension RestoredSendsTests {
             let refusal = await #expect(throws: HubError.self) { try await raced.restore(from: file, .init()) }
             #expect(refusal?.code == .alreadyStarted)
             let invalid = await #expect(throws: HubError.self) {
-                try await hub.restore(from: file, options: .init(existing: .keep, removesOthers: true))
+                try await hub.restoreBackup(from: file, options: .init(existing: .keep, removesOthers: true))
             }
             #expect(invalid?.code == .invalidConfiguration)
             #expect(try await hub.cancelRestore() == false)

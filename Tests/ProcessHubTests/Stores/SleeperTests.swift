@@ -97,7 +97,7 @@ struct SleeperTests {
                 let page = try first.process(id, as: Page.self, orStart: "", idle: .milliseconds(300))
                 try await page.write(String(repeating: "x", count: 9_000))
             }
-            try await eventually { first.children().isEmpty }
+            try await eventually { first.knownChildren().isEmpty }
             let disk = Disk(isShared: false)
             let second = try await hub("b", disk, beside: first)
             try await running(second.node) {

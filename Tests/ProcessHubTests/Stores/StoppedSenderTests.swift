@@ -197,10 +197,10 @@ struct StoppedSenderTests {
             try await payer.pay()
             if end == "fails" { try? await payer.fail() }
             if end == "host" { try await cluster.crash(host) }
-            if end != "all" { try await eventually { cluster.hub.lookup("fragile") == nil } }
+            if end != "all" { try await eventually { cluster.hub.knownChild("fragile") == nil } }
             if end == "host" { try await cluster.restart(host) }
             try await expectPaidAfterPowerCut(cluster)
-            try await eventually { cluster.hub.lookup("fragile") == nil }
+            try await eventually { cluster.hub.knownChild("fragile") == nil }
         }
     }
 
@@ -211,7 +211,7 @@ struct StoppedSenderTests {
             try await cluster.deploy {
                 ($0.processes, $0.children, $0.undeclaredChildren) = ([Trader.self], [], .stop(after: .seconds(1)))
             }
-            try await eventually { cluster.hub.lookup("payer") == nil }
+            try await eventually { cluster.hub.knownChild("payer") == nil }
             try await expectPaidAfterPowerCut(cluster)
         }
     }
@@ -235,7 +235,7 @@ struct StoppedSenderTests {
             try await payer.ask()
             try await eventually { (try? await hub.pending(of: "payer").timers.first?.failures) ?? 0 > 0 }
             if stopsItself { try await payer.quit() } else { try await hub.stop("payer") }
-            try await eventually { (try? await hub.deadLetters().count) == 1 && hub.lookup("payer") == nil }
+            try await eventually { (try? await hub.deadLetters().count) == 1 && hub.knownChild("payer") == nil }
             let letter = try #require(try await hub.deadLetters().first)
             #expect(letter.failed.send.method == "opened(_:)" && letter.failed.outcome == .notExecuted)
             try await payer.open()

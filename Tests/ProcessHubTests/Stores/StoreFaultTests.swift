@@ -172,7 +172,7 @@ struct StoreFaultTests {
         try await running(first.node) {
             try await first.whenReady()
             let early = await failure {
-                try await withDeadline(.milliseconds(300)) { try await sleeper(in: first).add(1) }
+                try await withCallDeadline(.milliseconds(300)) { try await sleeper(in: first).add(1) }
             }
             #expect(early?.outcome == .notExecuted)
             try await running(hub("b", disks.1, beside: first).node) {
@@ -219,8 +219,8 @@ struct StoreFaultTests {
             try await running(hubs[1].node) {
                 try await eventually { hubs.allSatisfy { $0.members.count == 2 } }
                 _ = try await first.process("m", as: SafeMeter.self, orStart: .init(), idle: .seconds(600)).add(1)
-                try await eventually { hubs.allSatisfy { $0.lookup("m")?.host != nil } }
-                let host = first.lookup("m")?.host?.node == "a" ? 0 : 1
+                try await eventually { hubs.allSatisfy { $0.knownChild("m")?.host != nil } }
+                let host = first.knownChild("m")?.host?.node == "a" ? 0 : 1
                 stores[host].only.withLock { $0 = { $0.key.part == .state && $0.value.isEmpty } }
                 stores[host].hangs.store(true, ordering: .relaxed)
                 defer { stores[host].hangs.store(false, ordering: .relaxed) }

@@ -161,12 +161,12 @@ struct StoreTests {
         } body: { cluster in
             let meter = try await cluster.hub.start(SeldomSaved.self, id: "m")
             try await cluster.settle()
-            let source = try #require(cluster.hub.lookup("m")?.host?.node)
+            let source = try #require(cluster.hub.knownChild("m")?.host?.node)
             let target: NodeName = source == "a" ? "b" : "a"
             try await cluster.setStore(.unavailable, on: target)
             #expect(try await meter.add(7) == 7)
             try await cluster.leave(source)
-            #expect(cluster.hub.lookup("m")?.host?.node == target)
+            #expect(cluster.hub.knownChild("m")?.host?.node == target)
             try await cluster.crash(target)
             try await cluster.setStore(.working)
             try await cluster.restart(source)

@@ -53,7 +53,7 @@ struct StoreUpgradeTests {
             try await running(new.node) {
                 try await eventually { old.members.count == 2 && new.members.count == 2 }
                 old.node.leave()
-                try await eventually { new.children(on: "b").count == ids.count && new.members.count == 1 }
+                try await eventually { new.knownChildren(on: "b").count == ids.count && new.members.count == 1 }
             }
         }
         let restarted = try await hub("c", store)
@@ -72,7 +72,7 @@ struct StoreUpgradeTests {
         try await running(first.node) { _ = try await first.start(Meter.self, id: "m").add(7) }
         try await addHundredth(in: store, expecting: 701)
         let back = try await hub("a", store)
-        try await running(back.node) { try await eventually(within: 30) { back.lookup("m")?.failures ?? 0 > 0 } }
+        try await running(back.node) { try await eventually(within: 30) { back.knownChild("m")?.failures ?? 0 > 0 } }
         try await addHundredth(in: store, expecting: 702)
     }
 
@@ -92,8 +92,8 @@ struct StoreUpgradeTests {
             let meter = try await hub.start(Meter.self, id: "m")
             store.set(isAway: true)
             _ = try await meter.add(7)
-            let stopping = Task { await hub.stop() }
-            try await eventually { hub.runtime.instances.hasEnded("h") && hub.lookup("m")?.host == nil }
+            let stopping = Task { await hub.shutDown() }
+            try await eventually { hub.runtime.instances.hasEnded("h") && hub.knownChild("m")?.host == nil }
             store.set(isAway: false)
             await stopping.value
             let saved = try #require(try store.read([.init(hub: "h", part: .state, child: "m")]).first)

@@ -62,7 +62,7 @@ struct StoredMoveTests {
 
     private func hubs(of cluster: Cluster) async throws -> (host: Hub, other: Hub) {
         try await cluster.agree(on: ["m"])
-        let host = cluster.hubs[0].lookup("m")?.host?.node
+        let host = cluster.hubs[0].knownChild("m")?.host?.node
         return (
             try #require(cluster.hubs.first { $0.node.name == host }),
             try #require(cluster.hubs.first { $0.node.name != host })
@@ -85,7 +85,7 @@ struct StoredMoveTests {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for hub in [host, other] {
                     group.addTask {
-                        _ = try await withDeadline(.seconds(60)) {
+                        _ = try await withCallDeadline(.seconds(60)) {
                             try await hub.process("m", as: SafeMeter.self).add(1)
                         }
                         let isEarly = store.hangs.load(ordering: .relaxed)
@@ -98,7 +98,7 @@ struct StoredMoveTests {
                 store.hangs.store(false, ordering: .relaxed)
                 try await group.waitForAll()
             }
-            try await eventually(within: 30) { other.lookup("m")?.host?.node == other.node.name }
+            try await eventually(within: 30) { other.knownChild("m")?.host?.node == other.node.name }
             #expect(try await other.process("m", as: SafeMeter.self).add(1) == 4)
         }
     }
@@ -162,7 +162,7 @@ struct StoredMoveTests {
             let (source, target) = try await interrupt(cluster, authority)
             await target.crash()
             try await eventually(within: 30) { source.members.count < nodes }
-            let count = try await withDeadline(.seconds(60)) {
+            let count = try await withCallDeadline(.seconds(60)) {
                 try await source.process("m", as: SafeMeter.self).add(1)
             }
             #expect(count == 8)
@@ -180,7 +180,7 @@ struct StoredMoveTests {
             _ = try await interrupt(cluster, authority)
             try await Task.sleep(for: Limits.pauseLimit)
             authority.stalled.withLock { $0 = nil }
-            #expect(try await withDeadline(.seconds(60)) { try await meter.add(1) } == 8)
+            #expect(try await withCallDeadline(.seconds(60)) { try await meter.add(1) } == 8)
         }
     }
 }

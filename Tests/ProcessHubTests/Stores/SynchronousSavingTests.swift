@@ -68,7 +68,7 @@ struct SynchronousSavingTests {
             let key = StoredRecord.Key(hub: "h", part: .state, child: "t")
             for number in 2...200 {
                 let before = store.read([key]).first?.version
-                _ = try await withDeadline(.seconds(60)) { try await tab.add(number) }
+                _ = try await withCallDeadline(.seconds(60)) { try await tab.add(number) }
                 try #require(store.read([key]).first?.version != before)
             }
         }
@@ -89,7 +89,7 @@ struct SynchronousSavingTests {
             second.hangs.store(true, ordering: .relaxed)
             defer { second.hangs.store(false, ordering: .relaxed) }
             let began = ContinuousClock.now
-            _ = try await withDeadline(.seconds(10)) { try await tab.add(2) }
+            _ = try await withCallDeadline(.seconds(10)) { try await tab.add(2) }
             #expect(.now - began > Limits.pauseLimit / 2)
         }
     }
@@ -110,12 +110,12 @@ struct SynchronousSavingTests {
             other.cordon()  // so that it does not take over
             try await eventually { cluster.hubs.allSatisfy { $0.members.contains { $0.service != .inService } } }
             if hasSuccessor { try await supersede(on: cluster.hubs[1]) }
-            let before = try #require(cluster.hubs[1].lookup("t")?.host?.epoch)
+            let before = try #require(cluster.hubs[1].knownChild("t")?.host?.epoch)
             let news = MembershipMessage(
                 sender: .init(refutation: 0, standing: .serving, digest: 0), body: .news,
                 updates: [.dead(MemberID("b", host.calls.incarnation), .silence)])
             host.membership.withLock { $0 }?.post(.received(.membership(news), from: "a", other.calls.incarnation))
-            try await eventually(within: 30) { cluster.hubs[1].lookup("t")?.host?.epoch ?? before > before }
+            try await eventually(within: 30) { cluster.hubs[1].knownChild("t")?.host?.epoch ?? before > before }
             try await eventually(within: 30) { (try? await tab.add(2)) == (hasSuccessor ? [2, 7] : [1, 2]) }
             other.uncordon()
         }

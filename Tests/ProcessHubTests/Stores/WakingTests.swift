@@ -84,7 +84,7 @@ struct WakingTests {
             cluster.nodes[2].leave()
             try await eventually { cluster.hubs.prefix(2).allSatisfy { $0.members.count == 2 } }
             #expect(try await cluster.hubs[0].process("guided", as: Napper.self).add(1) == 8)
-            #expect(cluster.hubs[0].lookup("guided")?.host?.node == "b")
+            #expect(cluster.hubs[0].knownChild("guided")?.host?.node == "b")
         }
     }
 

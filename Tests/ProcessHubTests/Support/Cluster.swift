@@ -60,7 +60,7 @@ struct Cluster: Sendable {
             within: seconds,
             {
                 let maps = hubs.map { hub in
-                    Dictionary(uniqueKeysWithValues: hub.children().map { ($0.id, $0.hosts) })
+                    Dictionary(uniqueKeysWithValues: hub.knownChildren().map { ($0.id, $0.hosts) })
                 }
                 guard let first = maps.first, maps.allSatisfy({ $0 == first }) else { return false }
                 return Set(first.keys) == ids && first.values.allSatisfy { $0.count == 1 }

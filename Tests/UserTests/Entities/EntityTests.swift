@@ -23,7 +23,7 @@ struct EntityTests {
             try await cluster.move("Jar:ada")
             try await cluster.failOver("Jar:ada")
             try await cluster.advance(by: .seconds(600))
-            #expect(cluster.hub.children().isEmpty == (keeping != .replicas))
+            #expect(cluster.hub.knownChildren().isEmpty == (keeping != .replicas))
             #expect(try await [jar.sum, cluster.jar("\u{301}b:c").sum] == [1, 2])
             #expect(try await cluster.jar("\u{301}b:c").name == "\u{301}b:c")
             #expect(try await diary.entries == [1])
@@ -224,7 +224,7 @@ struct EntityTests {
             _ = try await cluster.hub.backup(to: path)
             try await cluster.hub.stop("Jar:a")
             _ = try await cluster.jar("a").sum
-            _ = try await cluster.hub.restore(from: path, options: .init(existing: .overwrite))
+            _ = try await cluster.hub.restoreBackup(from: path, options: .init(existing: .overwrite))
             #expect(try await [cluster.jar("a").sum, cluster.jar("blank").sum] == [1, 0])
         }
     }
@@ -241,7 +241,7 @@ struct EntityTests {
         }
         try await run(limit: nil) { hub in
             try await hub[Jar.self, "a"].perform([.add(1)])
-            while !hub.children().isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+            while !hub.knownChildren().isEmpty { try await Task.sleep(for: .milliseconds(20)) }
         }
         try await run(limit: 1) { hub in
             for key in ["a", "new"] {

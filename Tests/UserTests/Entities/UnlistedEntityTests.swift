@@ -28,11 +28,11 @@ struct UnlistedEntityTests {
             #expect(try await hub.locate("Jar:a")?.host?.node == host)
             #expect(try await hub.allChildren().map(\.id) == ["Jar:a"])
             #expect(try await hub.stored().map(\.isAsleep) == [false])
-            #expect(hub.children().isEmpty)
+            #expect(hub.knownChildren().isEmpty)
             try await cluster.advance(by: .seconds(600))
             #expect(try await hub.locate("Jar:a") == nil)
             #expect(try await hub[Jar.self, "a"].sum == 1)
-            #expect(hub.children().isEmpty)
+            #expect(hub.knownChildren().isEmpty)
         }
     }
 
@@ -63,14 +63,14 @@ struct UnlistedEntityTests {
             let hub = try stranger(to: "Jar:a", in: cluster)
             var events = hub[Jar.self, "a"].events().makeAsyncIterator()
             try await hub[Jar.self, "a"].perform([.add(2)])
-            #expect(try await events.next()?.value == 2 && hub.children().isEmpty)
+            #expect(try await events.next()?.value == 2 && hub.knownChildren().isEmpty)
             if how == "asleep" { try await cluster.advance(by: .seconds(600)) }
             if how == "own" { try await hub[Jar.self, "a"].perform([.stop]) } else { try await hub.stop("Jar:a") }
             if how != "own" { #expect(try await hub.stored().isEmpty) }
             #expect(try await events.next() == nil)
             try await withIdempotencyKey("k") { try await hub[Jar.self, "a"].perform([.add(1)]) }
             #expect(try await hub[Jar.self, "a"].sum == (how == "own" ? 0 : 1))
-            #expect(hub.children().isEmpty && log.lines == ["ended"])
+            #expect(hub.knownChildren().isEmpty && log.lines == ["ended"])
         }
     }
 

@@ -52,7 +52,7 @@ struct Format2Tests {
             }
         } body: { hubs in
             let hub = hubs[0]
-            if let backup { #expect(try await hub.restore(from: kept.appending(path: backup).path) == 3) }
+            if let backup { #expect(try await hub.restoreBackup(from: kept.appending(path: backup).path) == 3) }
             // No call is needed for a timer to wake its process, or for sends to go on.
             try await GuideCluster.until { Set(arrivals.lines) == ["overdue", "under way", "queued"] }
             #expect(try await hub.process("sleeper", as: Chronicle.self).read() == ["dreams", "overdue"])

@@ -102,7 +102,7 @@ final class BackupTests: Sendable {
             }
             #expect(listed.map(\.id) == (awake + asleep.dropFirst()).sorted())
             #expect(listed.filter { !$0.isAsleep }.map(\.id) == awake)
-            #expect(cluster.hub.children().count == 4)
+            #expect(cluster.hub.knownChildren().count == 4)
         }
     }
 
@@ -110,7 +110,7 @@ final class BackupTests: Sendable {
     func intoDirectories() async throws {
         try await backUp()
         try await withTestCluster(store: .perNode, configure: Self.kinds) { cluster in
-            #expect(try await cluster.hub.restore(from: file) == 24)
+            #expect(try await cluster.hub.restoreBackup(from: file) == 24)
             try await cluster.restartAll(crashing: true)
             #expect(try await cluster.hub.backup(to: file) == 24)
             try await cluster.crash("b")
@@ -128,18 +128,18 @@ final class BackupTests: Sendable {
             for id in awake + asleep { _ = try await hub.process(id, as: Purse.self).add(1) }
             try await cluster.advance(by: .seconds(700))
             try await hub.stop(awake[0])
-            let error = await #expect(throws: HubError.self) { try await hub.restore(from: file) }
-            #expect(error?.code == .alreadyStarted && hub.lookup(awake[0]) == nil)
-            #expect(try await hub.restore(from: file, options: .init(existing: .keep)) == 1)
+            let error = await #expect(throws: HubError.self) { try await hub.restoreBackup(from: file) }
+            #expect(error?.code == .alreadyStarted && hub.knownChild(awake[0]) == nil)
+            #expect(try await hub.restoreBackup(from: file, options: .init(existing: .keep)) == 1)
             #expect(try await [coins(awake[0], in: hub), coins(awake[1], in: hub)] == [7, 8])
-            let before = try #require(hub.lookup(awake[1])?.host?.epoch)
-            #expect(try await hub.restore(from: file, options: .init(existing: .overwrite, only: awake[1])) == 1)
+            let before = try #require(hub.knownChild(awake[1])?.host?.epoch)
+            #expect(try await hub.restoreBackup(from: file, options: .init(existing: .overwrite, only: awake[1])) == 1)
             #expect(try await [coins(awake[1], in: hub), coins(awake[2], in: hub)] == [7, 8])
-            #expect(try #require(hub.lookup(awake[1])?.host?.epoch) > before)
+            #expect(try #require(hub.knownChild(awake[1])?.host?.epoch) > before)
             await #expect(throws: BackupError.self) {
-                try await hub.restore(from: file, options: .init(only: "nobody"))
+                try await hub.restoreBackup(from: file, options: .init(only: "nobody"))
             }
-            #expect(try await hub.restore(from: file, options: .init(existing: .overwrite)) == 24)
+            #expect(try await hub.restoreBackup(from: file, options: .init(existing: .overwrite)) == 24)
             try await expectFilled(hub)
             #expect(hub.statesSetAside().isEmpty)
         }
@@ -158,7 +158,7 @@ final class BackupTests: Sendable {
         try await withTestCluster(nodes: 2, store: store) {
             $0.processes = [Diary.self]
         } body: { cluster in
-            try await cluster.hub.restore(from: file)
+            try await cluster.hub.restoreBackup(from: file)
             let restored = try await cluster.hub.stored()
             #expect(restored.map(\.isAsleep) == [true])
             try await cluster.advance(by: .seconds(3_700))
@@ -184,7 +184,7 @@ final class BackupTests: Sendable {
         try await withTestCluster(nodes: 1, store: .shared, configure: Self.kinds) { cluster in
             for (data, words) in cases {
                 try data.write(to: URL(filePath: file))
-                let error = await #expect(throws: BackupError.self) { try await cluster.hub.restore(from: file) }
+                let error = await #expect(throws: BackupError.self) { try await cluster.hub.restoreBackup(from: file) }
                 #expect(error?.reason.contains(words) == true)
             }
             #expect(try await cluster.hub.stored().isEmpty)
@@ -219,7 +219,7 @@ final class BackupTests: Sendable {
             Self.kinds(&$0)
             $0.store = .etcd(etcd.endpoints)
         } body: { cluster in
-            try await cluster.hub.restore(from: file)
+            try await cluster.hub.restoreBackup(from: file)
             #expect(try await cluster.hub.backup(to: file) == 24)
             try await expectFilled(cluster.hub)
         }
@@ -244,7 +244,7 @@ final class BackupTests: Sendable {
                 $0.store = .postgres(server.address())
                 $0.authority = .postgres(server.address())
             } body: { cluster in
-                #expect(try await cluster.hub.restore(from: file) == 25)
+                #expect(try await cluster.hub.restoreBackup(from: file) == 25)
                 try await expectFilled(cluster.hub)
                 #expect(try await coins("busy", in: cluster.hub) >= acknowledged)
             }

@@ -45,9 +45,9 @@ enum ComingFromElixirGuide {
         try await hub.whenReady()
         hub.resetClusterSize()
         return [
-            hub.members, hub.isLocked, hub.isPartitioned, hub.lookup("c-1")?.hosts, hub.specification(of: "c-1"),
-            try hub.process("c-1", as: Cart.self), hub.tagged("billing"), hub.children(with: ["region": "eu"]),
-            hub.children(), hub.children(on: hub.node.name),
+            hub.members, hub.isLocked, hub.isPartitioned, hub.knownChild("c-1")?.hosts, hub.specification(of: "c-1"),
+            try hub.process("c-1", as: Cart.self), hub.tagged("billing"), hub.knownChildren(with: ["region": "eu"]),
+            hub.knownChildren(), hub.knownChildren(on: hub.node.name),
         ]
     }
 

@@ -29,7 +29,7 @@ struct DeferredMoveTests {
                 try await GuideCluster.until { (try? cluster.host(of: game.id.child)) == "b" }
             }
             #expect(try cluster.host(of: games[2].id.child) == "a")
-            await source.stop(deadline: .seconds(6))
+            await source.shutDown(deadline: .seconds(6))
             _ = try? await receipt
             #expect(try await games[2].isPlaying())
             #expect(try cluster.host(of: games[2].id.child) == "b")

@@ -72,7 +72,7 @@ struct NeverTwiceTests {
         } body: { cluster in
             let account = try await cluster.hub.start(NeverTwiceGuide.Account.self, id: "a-1")
             #expect(try await account.deposit(5) == 5)
-            let old = try #require(cluster.hub.lookup("a-1")?.host)
+            let old = try #require(cluster.hub.knownChild("a-1")?.host)
             try await cluster.hub.move("a-1", to: old.node == "a" ? "b" : "a")
             #expect(try await account.deposit(2) == 7)
             await #expect(throws: NeverTwiceGuide.Accounts.NotOwner.self) {

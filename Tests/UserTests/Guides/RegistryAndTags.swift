@@ -6,7 +6,7 @@ import Testing
 
 enum RegistryAndTagsGuide {
     static func look(in hub: Hub) {
-        if let entry = hub.lookup("lobby") {
+        if let entry = hub.knownChild("lobby") {
             print(entry.kind, entry.host?.node ?? "being started", entry.tags, entry.metadata)
         }
     }
@@ -37,7 +37,7 @@ struct RegistryAndTagsTests {
             try await RegistryAndTagsGuide.tags(in: hubs[0])
             try await RegistryAndTagsGuide.metadata(in: hubs[0])
             #expect(Set(hubs[0].tagged("chess").map(\.id)) == ["chess-1", "chess-2"])
-            #expect(hubs[0].lookup("chess-2")?.metadata["owner"] == "grace")
+            #expect(hubs[0].knownChild("chess-2")?.metadata["owner"] == "grace")
         }
     }
 }

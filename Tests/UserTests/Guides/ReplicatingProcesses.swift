@@ -73,13 +73,13 @@ struct ReplicatingProcessesTests {
             #expect(try await cart.add("milk") == 2)
             let replicas = try hubs[0].replicas("c-1", as: Cart.self)
             #expect(replicas.map(\.role) == [.active, .passive])
-            #expect(replicas[0].node == hubs[0].lookup("c-1")?.host?.node)
+            #expect(replicas[0].node == hubs[0].knownChild("c-1")?.host?.node)
             try await GuideCluster.until { (try? await replicas[1].call { try await $0.count }) == 2 }
             await #expect { try await replicas[1].call { try await $0.add("honey") } } throws: {
                 ($0 as? HubError)?.code == .notActive && ($0 as? HubError)?.outcome == .notExecuted
             }
             for hub in hubs {
-                try await GuideCluster.until { hub.lookup("c-1") != nil }
+                try await GuideCluster.until { hub.knownChild("c-1") != nil }
                 let own = try hub.process("c-1", as: Cart.self)
                 #expect(try await own.read { try await $0.count }.value == 2, "\(hub.node.name)")
             }

@@ -44,7 +44,7 @@ struct RollingDeploysTests {
             let carts = (1...20).map { Child(StateHandoverGuide.Cart.self, id: "c-\($0)") }
             _ = try await hubs[0].start(carts).result.get()
             try await RollingDeploysGuide.empty(hubs[0].node)
-            #expect(hubs[0].children(on: "a").isEmpty && hubs[0].members.count == 2)
+            #expect(hubs[0].knownChildren(on: "a").isEmpty && hubs[0].members.count == 2)
             #expect(try await hubs[0].process("c-1", as: StateHandoverGuide.Cart.self).add("tea") == 1)
         }
     }
@@ -55,7 +55,7 @@ struct RollingDeploysTests {
             try Hub("h", on: node) { $0.processes = [Stubborn.self] }
         } body: { hubs in
             _ = try await hubs[0].start((1...8).map { Child(Stubborn.self, id: "s-\($0)") }).result.get()
-            for id in hubs[0].children().map(\.id) {
+            for id in hubs[0].knownChildren().map(\.id) {
                 try await hubs[0].process(id, as: Stubborn.self).cast { try await $0.work() }
             }
             let start = ContinuousClock.now

@@ -101,9 +101,9 @@ struct StartingAndStoppingTests {
             let due = cluster.clock.now.advanced(by: .seconds(180))
             try await cluster.hub.start(Reminder.self, id: "tea", .init(due: due))
             try await cluster.advance(by: .seconds(179))
-            #expect(cluster.hub.lookup("tea") != nil)
+            #expect(cluster.hub.knownChild("tea") != nil)
             try await cluster.advance(by: .seconds(1))
-            #expect(cluster.hub.lookup("tea") == nil)
+            #expect(cluster.hub.knownChild("tea") == nil)
         }
     }
 
@@ -112,23 +112,25 @@ struct StartingAndStoppingTests {
         try await GuideCluster.run(["a", "b"], hub: StartingAndStoppingGuide.hub) { hubs in
             // The first node may have started it alone. A restart that meets its move is answered by that move.
             try await GuideCluster.until {
-                guard let host = hubs[0].lookup("lobby")?.host else { return false }
-                return hubs.allSatisfy { !$0.isLocked && $0.lookup("lobby")?.host == host }
+                guard let host = hubs[0].knownChild("lobby")?.host else { return false }
+                return hubs.allSatisfy { !$0.isLocked && $0.knownChild("lobby")?.host == host }
             }
             try await StartingAndStoppingGuide.call(hubs[0])
             #expect(try await hubs[1].process("lobby", as: Room.self).seats == 99)
-            let first = try #require(hubs[0].lookup("lobby")?.host?.epoch)
+            let first = try #require(hubs[0].knownChild("lobby")?.host?.epoch)
             try await StartingAndStoppingGuide.restart(in: hubs[1])
-            try await GuideCluster.until { hubs[0].lookup("lobby")?.host?.epoch ?? first > first }
+            try await GuideCluster.until { hubs[0].knownChild("lobby")?.host?.epoch ?? first > first }
             #expect(try await StartingAndStoppingGuide.make("lobby", in: hubs[0]).seats == 100)
             try await hubs[1].stop("lobby")
             try await StartingAndStoppingGuide.one(hubs[1])
             #expect(try await StartingAndStoppingGuide.many(in: hubs[0]).status == .ok)
             _ = try await StartingAndStoppingGuide.make("annex", in: hubs[0])
             // What one node started, others see a moment later.
-            try await GuideCluster.until { hubs.allSatisfy { $0.lookup("annex") != nil && $0.lookup("room-1") != nil } }
+            try await GuideCluster.until {
+                hubs.allSatisfy { $0.knownChild("annex") != nil && $0.knownChild("room-1") != nil }
+            }
             try await hubs[1].process("room-1", as: Room.self).close()
-            try await GuideCluster.until { hubs[0].lookup("annex") == nil && hubs[0].lookup("room-1") == nil }
+            try await GuideCluster.until { hubs[0].knownChild("annex") == nil && hubs[0].knownChild("room-1") == nil }
         }
     }
 }

@@ -78,7 +78,7 @@ struct StateHandoverTests {
         try await GuideCluster.run(["a", "b"], hub: StateHandoverGuide.hub) { hubs in
             let cart = try await hubs[0].start(StateHandoverGuide.Cart.self, id: "c")
             #expect(try await cart.add("tea") == 1)
-            let first = try #require(hubs[0].lookup("c")?.host?.node)
+            let first = try #require(hubs[0].knownChild("c")?.host?.node)
             let (old, new) = first == "a" ? (hubs[0], hubs[1]) : (hubs[1], hubs[0])
             try await old.move("c", to: new.node.name)
             #expect(try await cart.add("milk") == 2)

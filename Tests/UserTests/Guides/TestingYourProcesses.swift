@@ -153,7 +153,7 @@ struct TestingYourProcessesTests {
             let cart = try cluster.hub.process("ada", as: Cart.self, orStart: .init(), idle: .seconds(86_400))
             try await cart.add("tea")
             try await cluster.advance(by: .seconds(86_400))
-            #expect(cluster.hub.lookup("ada") == nil)
+            #expect(cluster.hub.knownChild("ada") == nil)
             #expect(try await cart.contents == ["tea"])
         }
     }

@@ -125,8 +125,8 @@ struct DebtTests {
 
             _ = try await cluster.kiosk("cart").take(7)
             #expect(try await withIdempotencyKey("out") { try await cluster.kiosk("cart").checkOut() } == [7])
-            try await GuideCluster.until { cluster.hub.lookup("cart") == nil }
-            #expect(cluster.hub.children().map(\.id).sorted() == ["payer", "shop"])
+            try await GuideCluster.until { cluster.hub.knownChild("cart") == nil }
+            #expect(cluster.hub.knownChildren().map(\.id).sorted() == ["payer", "shop"])
 
             try await cluster.cutPower(keeping)
             try await cluster.kiosk("shop").shut(false)
@@ -147,7 +147,7 @@ struct DebtTests {
             let start = cluster.hub.start(
                 [Child(Kiosk.self, id: "payer"), Child(Dud.self, id: "dud")],
                 options: .init(deadline: .seconds(120), onFailure: .rollBack))
-            try await GuideCluster.until { cluster.hub.lookup("payer") != nil }
+            try await GuideCluster.until { cluster.hub.knownChild("payer") != nil }
             try await cluster.hub.process("payer", as: Kiosk.self).pay([1, 2, 3], to: cluster.kiosk("shop"))
             if keeping != .replicas { try await cluster.setStore(.slow(.milliseconds(100))) }
             log.add("paid")
@@ -183,7 +183,7 @@ struct DebtTests {
                 }
             }
             try await cluster.advance(by: .seconds(5))
-            #expect(cluster.hub.lookup("$hub.heir:cart") == nil)
+            #expect(cluster.hub.knownChild("$hub.heir:cart") == nil)
             #expect(try await cluster.hub.pending(of: "$hub.heir:cart").keyCount == 3)
             #expect(try await cluster.hub.stored().map(\.id) == ["cart"])
             try await cluster.advance(by: .seconds(3 * 86_400))
@@ -200,17 +200,17 @@ struct DebtTests {
         try await keeping.run([Kiosk.self]) { cluster in
             _ = try await (cluster.kiosk("early").take(1), cluster.kiosk("late").take(2))
             _ = try await withIdempotencyKey("out") { try await cluster.kiosk("early").checkOut() }
-            try await GuideCluster.until { cluster.hub.lookup("early") == nil }
+            try await GuideCluster.until { cluster.hub.knownChild("early") == nil }
             try await cluster.settle()
             #expect(try await cluster.hub.backup(to: file) == 1)
             _ = try await cluster.kiosk("late").take(3)
             _ = try await withIdempotencyKey("out") { try await cluster.kiosk("late").checkOut() }
-            try await GuideCluster.until { cluster.hub.lookup("late") == nil }
-            try await cluster.hub.restore(from: file, options: .init(existing: .overwrite))
+            try await GuideCluster.until { cluster.hub.knownChild("late") == nil }
+            try await cluster.hub.restoreBackup(from: file, options: .init(existing: .overwrite))
             #expect(try await withIdempotencyKey("out") { try await cluster.kiosk("late").checkOut() } == [2])
         }
         try await keeping.run([Kiosk.self]) { cluster in
-            try await cluster.hub.restore(from: file)
+            try await cluster.hub.restoreBackup(from: file)
             #expect(try await withIdempotencyKey("out") { try await cluster.kiosk("early").checkOut() } == [1])
         }
     }
@@ -250,7 +250,7 @@ struct DebtTests {
             #expect(await paying.value != nil)
             #expect(try await cluster.kiosk("payer").take(2) == 2)
             if byItself { _ = try await cluster.kiosk("payer").checkOut() } else { try await cluster.hub.stop("payer") }
-            try await GuideCluster.until { cluster.hub.lookup("payer") == nil }
+            try await GuideCluster.until { cluster.hub.knownChild("payer") == nil }
             try await cluster.heal()
             try await cluster.advance(by: .seconds(60))
             #expect(try await cluster.kiosk("shop").taken() == [1])
@@ -272,7 +272,7 @@ struct DebtTests {
             try await shop.shut(true)
             try await cutOff.process("payer", as: Kiosk.self).pay([9], to: shop)
             if byItself { _ = try await cluster.kiosk("payer").checkOut() } else { try await cluster.hub.stop("payer") }
-            try await GuideCluster.until { cluster.hub.lookup("payer") == nil }
+            try await GuideCluster.until { cluster.hub.knownChild("payer") == nil }
             try await cluster.heal()
             try await cluster.advance { try await cluster.hub.deadLetters().count == 1 }
             try await shop.shut(false)
@@ -318,7 +318,7 @@ struct DebtTests {
             try await withIdempotencyKey("k") { try await payer.pay([1], to: shop) }
             try await GuideCluster.until { try await shop.taken() == [1] }
             try await cluster.advance(by: .seconds(86_400))
-            #expect(cluster.hub.children().isEmpty && log.lines.sorted() == ["payer", "shop"])
+            #expect(cluster.hub.knownChildren().isEmpty && log.lines.sorted() == ["payer", "shop"])
         }
     }
 

@@ -73,7 +73,7 @@ struct ExactlyOnceTests {
             try await one.pay(5, toNew: "two")
             try await one.pay(7, to: one)
             try await GuideCluster.until { try await one.pending() == 0 }
-            #expect(cluster.hub.lookup("two") != nil)
+            #expect(cluster.hub.knownChild("two") != nil)
             #expect(try await [one.credits(), two.credits()] == [[7], [5]])
         }
     }

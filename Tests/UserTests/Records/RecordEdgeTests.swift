@@ -134,7 +134,7 @@ struct RecordEdgeTests {
             try await GuideCluster.until {
                 try await cluster.advance(by: .seconds(60))
                 let credits = try await cluster.hub.process("two", as: Purse.self).credits()
-                return cluster.hub.lookup("one") == nil && credits.count >= 3
+                return cluster.hub.knownChild("one") == nil && credits.count >= 3
             }
             #expect(try await cluster.hub.process("two", as: Purse.self).credits() == [1, 2, 3])
             #expect(log.lines.count == 1)
@@ -152,7 +152,7 @@ struct RecordEdgeTests {
             try await GuideCluster.until {
                 try await cluster.advance(by: .seconds(60))
                 let credits = try await cluster.hub.process("two", as: Purse.self).credits()
-                return cluster.hub.lookup("one") == nil && credits.count >= 3
+                return cluster.hub.knownChild("one") == nil && credits.count >= 3
             }
             #expect(try await cluster.hub.process("two", as: Purse.self).credits() == [1, 2, 3])
         }

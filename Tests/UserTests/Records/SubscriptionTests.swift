@@ -44,7 +44,7 @@ struct SubscriptionTests {
             for number in 1...3 {
                 try await ticker.tell(number)
                 try await cluster.advance(by: .seconds(60))
-                #expect(cluster.hub.lookup("t") == nil)
+                #expect(cluster.hub.knownChild("t") == nil)
             }
             #expect(try await read == [1, 2, 3])
         }
@@ -67,7 +67,7 @@ struct SubscriptionTests {
             try await cluster.partition([away])
             try await ticker.tell(2)
             try await cluster.advance(by: .seconds(60))
-            #expect(cluster.hub.lookup("t") == nil)
+            #expect(cluster.hub.knownChild("t") == nil)
             try await cluster.heal()
             #expect(try await events.next()?.value == 2)
         }

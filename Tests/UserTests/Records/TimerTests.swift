@@ -66,7 +66,7 @@ struct TimerTests {
             }
             for number in 0..<12 { try await alarm(number).set("x", after: .seconds(7200), says: "late") }
             try await cluster.advance(by: .seconds(60))
-            #expect(cluster.hub.lookup("a0") == nil)
+            #expect(cluster.hub.knownChild("a0") == nil)
             try await cluster.restartAll(crashing: true)
             try await cluster.advance(by: .seconds(7200))
             try await GuideCluster.until { log.lines.count >= 12 }

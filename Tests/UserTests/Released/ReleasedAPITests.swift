@@ -11,7 +11,8 @@ import Testing
 import struct ProcessHub.Host
 
 /// A program of a user of the released version. What compiles here compiles in the packages that depend on this one, and
-/// has to go on doing so: nothing is taken away from these files.
+/// has to go on doing so: nothing is taken away from these files. A function that uses a deprecated name is marked as
+/// deprecated itself, which silences the warning.
 @Suite("Released API", .live)
 struct ReleasedAPITests {
     static func node(_ name: NodeName) -> Node {
@@ -33,6 +34,7 @@ struct ReleasedAPITests {
     ]
 
     @Test("values are made, read and compared as they were")
+    @available(*, deprecated)
     func values() throws {
         ReleasedConformances.check()
         #expect(try ReleasedValues.names().allSatisfy { $0.count == 10 })
@@ -72,6 +74,7 @@ struct ReleasedAPITests {
     }
 
     @Test("a hub starts, finds, calls, changes and stops children")
+    @available(*, deprecated)
     func hub() async throws {
         let node = Self.node("released")
         let hub = try Hub("h", on: node) { configuration in
@@ -87,6 +90,7 @@ struct ReleasedAPITests {
         #expect(hub.id == "h" && hub.node.name == "released")
     }
 
+    @available(*, deprecated)
     private static func start(in hub: Hub) async throws {
         let many: StartOperation = hub.start(children, options: .init(deadline: .seconds(60)))
         let result: StartResult = try await many.result
@@ -109,6 +113,7 @@ struct ReleasedAPITests {
         #expect(try again.processes(as: PlainKind.self).isEmpty && !failure.description.isEmpty)
     }
 
+    @available(*, deprecated)
     private static func call(in hub: Hub) async throws {
         let full = try await hub.start(FullKind.self, id: "f", .init(start: 1))
         let tagged = try await hub.start(

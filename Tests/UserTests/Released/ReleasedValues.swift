@@ -146,6 +146,7 @@ enum ReleasedConformances {
     private static func told(_: any CustomStringConvertible.Type...) {}
     private static func thrown(_: any Error.Type...) {}
 
+    @available(*, deprecated)
     static func check() {
         values(
             ActivatedChild.self, ActivationCause.self, Child.self, ChildrenMigrated.self, ChildrenStart.self,

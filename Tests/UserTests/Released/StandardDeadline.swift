@@ -20,6 +20,7 @@ private func withDeadline<Value, Time: Clock>(
 }
 
 @Test("a released call of withDeadline still finds ours beside Swift's")
+@available(*, deprecated)
 func standardDeadline() async {
     #expect(await withDeadline(.seconds(1)) { 1 } == 1)
 }

@@ -57,7 +57,7 @@ struct CutOffTests {
     @Test("a replaced instance that stops itself erases nothing", arguments: [nil, Duration.seconds(600)])
     func ownStop(idle: Duration?) async throws {
         try await withReplacedInstance(idle: idle) { _, old in
-            let total = try? await withDeadline(.seconds(2)) { try await old.close() }
+            let total = try? await withCallDeadline(.seconds(2)) { try await old.close() }
             #expect(total == nil)
         }
     }

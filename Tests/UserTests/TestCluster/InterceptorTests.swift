@@ -76,7 +76,7 @@ struct InterceptorTests {
                 Int((ContinuousClock.now.duration(to: $0) / .seconds(600)).rounded()) * 10
             }
             log.add("\(call.side) \(minutes ?? -1)")
-            try await withDeadline(.seconds(3_600)) { try await next() }
+            try await withCallDeadline(.seconds(3_600)) { try await next() }
         }
         try await withTestCluster(nodes: 1) {
             $0.processes = [Notebook.self]

@@ -108,7 +108,7 @@ struct TestClusterTests {
             let frozen = try cluster.hub(on: host).process("n", as: Notebook.self)
             try await cluster.pause(host)
             #expect(try cluster.host(of: "n") != host)
-            let error = await hubError { try await withDeadline(.milliseconds(20)) { try await frozen.read() } }
+            let error = await hubError { try await withCallDeadline(.milliseconds(20)) { try await frozen.read() } }
             #expect(error?.code == .deadlineExceeded)
             try await notebook.write("during")
             try await cluster.resume(host)
@@ -140,7 +140,7 @@ struct TestClusterTests {
             for condition in [TestStore.Condition.slow(.seconds(3_600)), .unavailable] {
                 try await cluster.setStore(condition)
                 #expect(
-                    await hubError { try await withDeadline(.milliseconds(50)) { try await notebook.write("y") } }
+                    await hubError { try await withCallDeadline(.milliseconds(50)) { try await notebook.write("y") } }
                         != nil)
             }
             #expect(await hubError { try await cluster.restartAll() }?.code == .notStored)

@@ -28,7 +28,7 @@ struct RemoteCases: Sendable {
     func cases() async throws -> [Case] {
         let adder = try hub.process("remote", as: Adder.self)
         // Wait for the other node's registry.
-        while hub.lookup("remote")?.host == nil { try await Task.sleep(for: .milliseconds(5)) }
+        while hub.knownChild("remote")?.host == nil { try await Task.sleep(for: .milliseconds(5)) }
         let kilobyte = [UInt8](repeating: 7, count: 1024)
         _ = try await adder.increment(by: 1)
         return [1, 32, 256].flatMap { callers in

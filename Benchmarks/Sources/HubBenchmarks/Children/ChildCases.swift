@@ -36,7 +36,7 @@ enum ChildCases {
             Case("lookup 2") { try await lookups.run(2, for: $0) },
             Case("list 100000") { time in
                 try await Callers(1, timesEach: true).run(for: time) { _ in
-                    guard full.children().count >= many.count else { throw WrongAnswer() }
+                    guard full.knownChildren().count >= many.count else { throw WrongAnswer() }
                 }
             },
             Case("tag query 1000 of 100000") { time in
@@ -68,7 +68,7 @@ struct Lookups: Sendable {
             var place = (caller &* 7_919 &+ Int(truncatingIfNeeded: Clocks.elapsed())) % ids.count
             for _ in 0..<100 {
                 place = (place &+ 7_919) % ids.count
-                guard hub.lookup(ids[place])?.host != nil else { throw WrongAnswer() }
+                guard hub.knownChild(ids[place])?.host != nil else { throw WrongAnswer() }
             }
         }
         sample[.rate] = (sample[.rate] ?? 0) * 100

@@ -89,7 +89,7 @@ final class Member: Sendable {
     /// - Returns: the nanoseconds of the slowest of the calls that were made to a process of another node.
     private func calls(for time: Duration) async throws -> [Double] {
         let adder = try beside.process("remote", as: Adder.self)
-        while beside.lookup("remote")?.host == nil { try await Task.sleep(for: .milliseconds(5)) }
+        while beside.knownChild("remote")?.host == nil { try await Task.sleep(for: .milliseconds(5)) }
         for _ in 0..<100 { _ = try await adder.increment(by: 1) }
         let probe = Probe(of: adder)
         try await Task.sleep(for: time)

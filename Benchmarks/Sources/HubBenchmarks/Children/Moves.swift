@@ -101,7 +101,7 @@ extension Hub {
     func settled(on node: NodeName, count: Int) async throws -> Double {
         var (last, since) = (-1, Clocks.elapsed())
         while true {
-            let now = children(on: node).count
+            let now = knownChildren(on: node).count
             if now != last { (last, since) = (now, Clocks.elapsed()) }
             let isDone = count == 0 ? now == 0 : now > 0 && Clocks.elapsed() - since > 500_000_000
             if isDone { return Double(since) }

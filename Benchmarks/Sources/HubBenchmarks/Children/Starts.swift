@@ -32,7 +32,9 @@ struct Crowd: Sendable {
     func untilKnown(to hub: Hub, without node: NodeName? = nil) async throws {
         for index in 0..<count {
             let id = id(index)
-            while hub.lookup(id)?.host.map({ $0.node == node }) ?? true { try await Task.sleep(for: .milliseconds(1)) }
+            while hub.knownChild(id)?.host.map({ $0.node == node }) ?? true {
+                try await Task.sleep(for: .milliseconds(1))
+            }
         }
     }
 

@@ -109,15 +109,15 @@ struct Keeper: Sendable {
             try await callEach(numbers[0], callers: numbers[1]) {
                 let key = Dozer.key(numbers[2] + $0, among: numbers[3])
                 // Many nodes may share few cores.
-                let count = try await withDeadline(.seconds(60)) { try await hub[Dozer.self, key].add() }
+                let count = try await withCallDeadline(.seconds(60)) { try await hub[Dozer.self, key].add() }
                 guard count > 1 else { throw WrongAnswer() }
             }
         case "dozed": while Dozer.awake.load(ordering: .relaxed) > 0 { try await Task.sleep(for: .milliseconds(200)) }
-        case "asleep": while !hub.children().isEmpty { try await Task.sleep(for: .milliseconds(200)) }
+        case "asleep": while !hub.knownChildren().isEmpty { try await Task.sleep(for: .milliseconds(200)) }
         case "outlive":
-            guard let lost = hub.children(on: NodeName(request[1])).first else { throw WrongAnswer() }
+            guard let lost = hub.knownChildren(on: NodeName(request[1])).first else { throw WrongAnswer() }
             let tally = try hub.process(lost.id, as: Tally.self)
-            while (try? await withDeadline(.milliseconds(50)) { try await tally.add() }) == nil {}
+            while (try? await withCallDeadline(.milliseconds(50)) { try await tally.add() }) == nil {}
         default: throw UsageError(argument: request.joined(separator: " "))
         }
         return [Double(Clocks.elapsed() - start)]

@@ -73,7 +73,7 @@ extension Keeper {
             for index in 0..<numbers[0] {
                 let book = try await hub.start(Book.self, id: id(index))
                 // The first change is small, so the state is large only in the snapshot that these writes force.
-                try await withDeadline(.seconds(60)) {
+                try await withCallDeadline(.seconds(60)) {
                     try await book.fill(numbers[1])
                     for _ in 0..<100 { try await book.write() }
                 }
