@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Foundation
 internal import Synchronization
 public import Testing
 
 /// For tests of real nodes, sockets and processes, in real time: only a few of them run at the same time.
 ///
 /// All at once they would measure how long a machine with few cores needs for all of them.
+///
+/// The time that Swift Testing prints includes the wait for a place. `PHUB_TIMES=1` prints each test's own time.
 public struct Live: SuiteTrait, TestTrait, TestScoping {
+    private static let printsTimes = ProcessInfo.processInfo.environment["PHUB_TIMES"] == "1"
+
     public var isRecursive: Bool { true }
 
     public func provideScope(
@@ -15,7 +20,9 @@ public struct Live: SuiteTrait, TestTrait, TestScoping {
         let isSerial = test.traits.contains { $0 is ParallelizationTrait }
         await Places.shared.take(isSerial: isSerial)
         defer { Places.shared.giveBack(isSerial: isSerial) }
-        try await function()
+        let time = try await ContinuousClock().measure { try await function() }
+        guard Self.printsTimes else { return }
+        print("\(Int(time / .milliseconds(1))) ms in \(test.sourceLocation.fileID):\(test.sourceLocation.line)")
     }
 }
 
