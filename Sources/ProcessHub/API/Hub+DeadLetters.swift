@@ -3,7 +3,7 @@
 public import HubCore
 internal import HubTransport
 
-/// A send that was given up, and that no call-back was told of. See <doc:ExactlyOnce>.
+/// A send that was given up, and that no answer method was told of. See <doc:ExactlyOnce>.
 public struct DeadLetter: Sendable, Identifiable {
     /// Its sender, receiver, last error, outcome and arguments.
     public let failed: FailedSend
@@ -135,7 +135,7 @@ extension Hub {
     }
 
     /// Gives up the first send to a receiver unless its next attempt succeeds, and waits until the later ones go on. It
-    /// ends like any send that is given up: in its call-back, or as a dead letter.
+    /// ends like any send that is given up: in its answer method, or as a dead letter.
     ///
     /// - Parameters:
     ///   - send: its ``PendingSend/id``, or the key of an activity.

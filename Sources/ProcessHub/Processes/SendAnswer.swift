@@ -3,7 +3,7 @@
 internal import Distributed
 public import HubCore
 
-/// How a send or an activity has ended, for its call-back. `Value` is the result of the method, or `Void`.
+/// How a send or an activity has ended, for its answer method. `Value` is the result of the method, or `Void`.
 public enum SendAnswer<Value: Sendable>: Sendable {
     /// The method has returned this, and its state is saved.
     case value(Value)
@@ -63,8 +63,8 @@ extension HubProcess {
     /// try await send(to: bank) { try await $0.charge(cents) } then: { try await $0.charged($1) }
     /// ```
     ///
-    /// A registered error ends the send at once. The call-back runs like a timer: it is repeated if it throws, and a
-    /// stop cancels it.
+    /// A registered error ends the send at once. The answer method runs like a timer: it is repeated if it throws, and
+    /// a stop cancels it.
     ///
     /// - Parameters:
     ///   - receiver: the process to call.

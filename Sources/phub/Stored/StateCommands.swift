@@ -84,7 +84,7 @@ struct SetAsideCommand: ParsableCommand {
     struct GiveUp: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Gives up a stuck send, so that the later ones to its receiver go on.",
-            discussion: "Unless its last attempt succeeds, it ends in its sender's call-back or as a dead letter.")
+            discussion: "Unless its last attempt succeeds, it ends in its sender's answer method or as a dead letter.")
         @OptionGroup var send: One
 
         func run() async throws {
