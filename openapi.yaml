@@ -739,7 +739,7 @@ paths:
       tags: [state]
       summary: Gives up a stuck send, unless its next attempt succeeds
       operationId: giveUp
-      description: It ends in its sender's call-back, or as a dead letter.
+      description: It ends in its sender's answer method, or as a dead letter.
       responses:
         "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}

@@ -209,6 +209,6 @@ extension KeptSend {
         let origin = Stamp(time: 1, incarnation: Incarnation(rawValue: XXHash64.hash(timer.name)))
         self.init(
             SendID(origin, 1), to: Receiver(heir.sender, of: heir.receiver.hub, kind: kind), timer.call, start: nil)
-        (sender, abandoned, failures.last) = (heir.sender, outcome, "the process was stopped before this call-back")
+        (sender, abandoned, failures.last) = (heir.sender, outcome, "the process was stopped before this answer")
     }
 }
