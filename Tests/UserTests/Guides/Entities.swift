@@ -7,16 +7,21 @@ import TestSupport
 import Testing
 
 enum EntitiesGuide {
+    // Doc: Entities.md
     distributed actor Cart: Entity {
         var state: [String] = []
         distributed func add(_ item: String) -> Int { state.append(item); return state.count }
     }
+    // Doc: end
 
     static func addTea(in hub: Hub) async throws -> Int {
+        // Doc: Entities.md
         let count = try await hub[Cart.self, "ada"].add("tea")
+        // Doc: end
         return count
     }
 
+    // Doc: Entities.md
     struct SoldOut: Error, Codable {}
 
     distributed actor Concert: Entity {
@@ -32,6 +37,7 @@ enum EntitiesGuide {
             }
         }
     }
+    // Doc: end
 
     // Doc: Entities.md
     distributed actor Session: Entity {

@@ -12,18 +12,19 @@ enum ExactlyOnceGuide {
     struct Request { var id: String }
 
     static func withdraw(from account: Account, for request: Request) async throws -> Int {
+        // Doc: ExactlyOnce.md
         let balance = try await withIdempotencyKey(request.id) { try await account.withdraw(100) }
+        // Doc: end
         return balance
     }
 
-    distributed actor Account: Handover {
+    distributed actor Account: Entity {
         static var errors: [any (Error & Codable & Sendable).Type] { [Overdrawn.self] }
         // Doc: ExactlyOnce.md
         static var keyRetention: KeyRetention { KeyRetention(time: .seconds(7 * 86_400), count: 10_000) }
         // Doc: end
-        private var balance = 500
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        distributed func withdraw(_ amount: Int) -> Int { balance -= amount; return balance }
+        var state = 500
+        distributed func withdraw(_ amount: Int) -> Int { state -= amount; return state }
 
         static func withdraw(from account: Account, key: String, firstTried: Date) async throws -> Int {
             // Doc: ExactlyOnce.md
@@ -31,38 +32,35 @@ enum ExactlyOnceGuide {
             // Doc: end
         }
 
+        // Doc: ExactlyOnce.md
         distributed func transfer(_ amount: Int, to other: Account) async throws {
-            guard amount <= balance else { throw Overdrawn() }
+            guard amount <= state else { throw Overdrawn() }
+            state -= amount
             try await send(to: other) { try await $0.credit(amount) }
-            balance -= amount
         }
+        // Doc: end
 
-        distributed func credit(_ amount: Int) { balance += amount }
+        distributed func credit(_ amount: Int) { state += amount }
 
         distributed func charge(_ amount: Int) throws -> Int {
-            guard amount <= balance else { throw Overdrawn() }
+            guard amount <= state else { throw Overdrawn() }
             return withdraw(amount)
         }
-
-        func prepareHandoverState() -> Int { balance }
-        func alterHandoverState(_ received: Int) { balance = received }
     }
 
-    distributed actor Stock: HubProcess {
-        private var free = 1
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        distributed func reserve() { free -= 1 }
-        distributed func release() { free += 1 }
-        distributed func count() -> Int { free }
+    distributed actor Stock: Entity {
+        var state = 1
+        distributed func reserve() { state -= 1 }
+        distributed func release() { state += 1 }
+        distributed func count() -> Int { state }
     }
 
-    distributed actor Order: HubProcess {
+    distributed actor Order: Entity {
         enum Status: Codable { case open, paid, declined, inDoubt }
-        private var status = Status.open
-        private var stock: Stock { get throws { try context.hub.process("stock", as: Stock.self) } }
-        private var account: Account { get throws { try context.hub.process("one", as: Account.self) } }
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        distributed func look() -> Status { status }
+        var state = Status.open
+        private var stock: Stock { context.hub[Stock.self, "stock"] }
+        private var account: Account { context.hub[Account.self, "one"] }
+        distributed func look() -> Status { state }
 
         // swift-format-ignore
         distributed func place() async throws {
@@ -72,17 +70,17 @@ enum ExactlyOnceGuide {
         // swift-format-ignore
         // Doc: ExactlyOnce.md
         distributed func reserved(_ answer: SendAnswer<Void>) async throws {
-            guard case .value = answer else { return status = .declined }
+            guard case .value = answer else { return state = .declined }
             try await send(to: account) { try await $0.charge(900) } then: { try await $0.charged($1) }
         }
 
         distributed func charged(_ answer: SendAnswer<Int>) async throws {
             switch answer {
-            case .value: status = .paid
+            case .value: state = .paid
             case .thrown, .givenUp(.notExecuted):
                 try await send(to: stock) { try await $0.release() }
-                status = .declined
-            case .givenUp: status = .inDoubt
+                state = .declined
+            case .givenUp: state = .inDoubt
             }
         }
         // Doc: end
@@ -102,15 +100,15 @@ struct ExactlyOnceGuideTests {
                 }
             ]
         } body: { cluster in
-            let one = try await cluster.hub.start(ExactlyOnceGuide.Account.self, id: "one")
-            let two = try await cluster.hub.start(ExactlyOnceGuide.Account.self, id: "two")
+            let one = cluster.hub[ExactlyOnceGuide.Account.self, "one"]
+            let two = cluster.hub[ExactlyOnceGuide.Account.self, "two"]
             for _ in 0..<2 { #expect(try await ExactlyOnceGuide.withdraw(from: one, for: .init(id: "r")) == 400) }
             try await one.transfer(50, to: two)
             try await GuideCluster.until { try await two.withdraw(0) == 550 }
             #expect(try await ExactlyOnceGuide.Account.withdraw(from: two, key: "k", firstTried: Date()) == 450)
 
-            let stock = try await cluster.hub.start(ExactlyOnceGuide.Stock.self, id: "stock")
-            let order = try await cluster.hub.start(ExactlyOnceGuide.Order.self, id: "order")
+            let stock = cluster.hub[ExactlyOnceGuide.Stock.self, "stock"]
+            let order = cluster.hub[ExactlyOnceGuide.Order.self, "order"]
             try await order.place()
             try await GuideCluster.until { try await order.look() == .declined }
             try await GuideCluster.until { try await stock.count() == 1 }

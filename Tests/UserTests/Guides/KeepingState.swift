@@ -16,10 +16,12 @@ enum KeepingStateGuide {
     }
 
     static func hub(on node: Node) throws -> Hub {
+        // Doc: KeepingState.md
         let hub = try Hub("carts", on: node) {
             $0.processes = [Cart.self]
             $0.store = .directory("/var/lib/shop")
         }
+        // Doc: end
         return hub
     }
 

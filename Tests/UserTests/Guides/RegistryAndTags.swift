@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import HubTesting
 import ProcessHub
 import TestSupport
 import Testing
 
 enum RegistryAndTagsGuide {
-    static func look(in hub: Hub) {
-        if let entry = hub.knownChild("lobby") {
-            print(entry.kind, entry.host?.node ?? "being started", entry.tags, entry.metadata)
-        }
+    typealias Cart = EntitiesGuide.Cart
+
+    static func find(in hub: Hub) async throws -> (host: NodeName?, carts: [String]) {
+        // Doc: RegistryAndTags.md
+        let cart = hub[Cart.self, "ada"]
+        _ = try await cart.add("tea")
+
+        let host = try await hub.locate("Cart:ada")?.host?.node
+        let carts = try await hub.query(Cart.self).keys().items
+        // Doc: end
+        return (host, carts)
     }
 
     static func tags(in hub: Hub) async throws {
@@ -30,10 +38,20 @@ enum RegistryAndTagsGuide {
 
 @Suite("Guide to registry and tags", .live)
 struct RegistryAndTagsTests {
+    @Test("an entity on another node is located and queried")
+    func entity() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [RegistryAndTagsGuide.Cart.self]
+        } body: { cluster in
+            let found = try await RegistryAndTagsGuide.find(in: cluster.hub)
+            #expect(found.host == "a")
+            #expect(found.carts == ["ada"])
+        }
+    }
+
     @Test("children are found by tag with their latest metadata on the node that updated them")
     func rooms() async throws {
         try await GuideCluster.run(["a", "b"], hub: StartingAndStoppingGuide.hub) { hubs in
-            RegistryAndTagsGuide.look(in: hubs[0])
             try await RegistryAndTagsGuide.tags(in: hubs[0])
             try await RegistryAndTagsGuide.metadata(in: hubs[0])
             #expect(Set(hubs[0].tagged("chess").map(\.id)) == ["chess-1", "chess-2"])

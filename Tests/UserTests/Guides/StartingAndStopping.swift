@@ -6,7 +6,8 @@ import ProcessHub
 import TestSupport
 import Testing
 
-/// A kind for several guides.
+// Several guides use this kind.
+// Doc: StartingAndStopping.md
 distributed actor Room: HubProcess {
     struct Arguments: Codable, Sendable { var seats: Int }
     private var free: Int
@@ -20,6 +21,7 @@ distributed actor Room: HubProcess {
     distributed func announce(_ text: String) {}
     distributed var seats: Int { free }
 }
+// Doc: end
 
 enum StartingAndStoppingGuide {
     static func one(_ hub: Hub) async throws {

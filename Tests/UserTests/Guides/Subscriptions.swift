@@ -7,21 +7,20 @@ import TestSupport
 import Testing
 
 enum SubscriptionsGuide {
-    distributed actor Room: Publishing {
+    // Doc: Subscriptions.md
+    distributed actor Room: Entity, Publishing {
         enum Event: Codable, Sendable, Equatable { case joined(String), said(String) }
-        private var names: [String] = []
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        var state: [String] = []
 
-        distributed var members: [String] { names }
+        distributed var members: [String] { state }
         distributed func say(_ text: String) { publish(.said(text)) }
+
         distributed func join(_ name: String) {
-            names.append(name)
+            state.append(name)
             publish(.joined(name))
         }
-
-        func prepareHandoverState() -> [String] { names }
-        func alterHandoverState(_ received: [String]) { names = received }
     }
+    // Doc: end
 
     static func follow(_ room: Room, show: (Room.Event) -> Void) async throws {
         // Doc: Subscriptions.md
@@ -37,7 +36,7 @@ struct SubscriptionsGuideTests {
         try await withTestCluster {
             $0.processes = [SubscriptionsGuide.Room.self]
         } body: { cluster in
-            let room = try await cluster.hub.start(SubscriptionsGuide.Room.self, id: "lobby")
+            let room = cluster.hub[SubscriptionsGuide.Room.self, "lobby"]
             try await room.join("ann")
             // Doc: Subscriptions.md
             let (members, changes) = try await room.subscribe { try await $0.members }

@@ -8,35 +8,32 @@ import TestSupport
 import Testing
 
 enum TimersGuide {
-    distributed actor Auction: Handover {
-        private var isOpen = true
+    // Doc: Timers.md
+    distributed actor Auction: Entity {
+        struct State: Codable { var price = 0, isOpen = true }
+        var state = State()
 
-        init(_ closes: HubClock.Instant, actorSystem: HubActorSystem) async throws {
-            self.actorSystem = actorSystem
-            try await schedule("close", at: closes) { try await $0.close() }
+        distributed func bid(_ price: Int) async throws {
+            guard state.isOpen, price > state.price else { return }
+            state.price = price
+            try await schedule("close", after: .seconds(60)) { try await $0.close() }
         }
 
-        distributed func extend(by time: Duration) async throws {
-            try await schedule("close", after: time) { try await $0.close() }
-        }
-
-        distributed func close() { isOpen = false }
-
-        func prepareHandoverState() -> Bool { isOpen }
-        func alterHandoverState(_ received: Bool) { isOpen = received }
+        distributed func close() { state.isOpen = false }
+        distributed var isOpen: Bool { state.isOpen }
     }
+    // Doc: end
 
-    distributed actor Meter: Handover {
-        private var hours = 0
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        distributed var total: Int { hours }
+    distributed actor Meter: Entity {
+        var state = 0
+        distributed var total: Int { state }
 
         // Doc: Timers.md
         distributed func watch() async throws {
             try await schedule("report", every: .seconds(3600)) { try await $0.report() }
         }
 
-        distributed func report() { hours += 1 + context.missedTicks }
+        distributed func report() { state += 1 + context.missedTicks }
         // Doc: end
 
         // Doc: Timers.md
@@ -44,28 +41,26 @@ enum TimersGuide {
             try await schedule("digest", every: DateComponents(hour: 9), in: zone) { try await $0.report() }
         }
         // Doc: end
-
-        func prepareHandoverState() -> Int { hours }
-        func alterHandoverState(_ received: Int) { hours = received }
     }
 }
 
 @Suite("Guide to timers", .live)
 struct TimersGuideTests {
-    @Test("an auction closes at its extended time, and a meter counts hours")
+    @Test("an auction closes a minute after its last bid, and a meter counts hours")
     func runs() async throws {
         try await withTestCluster {
             $0.processes = [TimersGuide.Auction.self, TimersGuide.Meter.self]
         } body: { cluster in
-            let closes = cluster.clock.now.advanced(by: .seconds(60))
-            let auction = try await cluster.hub.start(TimersGuide.Auction.self, id: "a", closes)
-            let meter = try await cluster.hub.start(TimersGuide.Meter.self, id: "m")
+            let auction = cluster.hub[TimersGuide.Auction.self, "a"]
+            let meter = cluster.hub[TimersGuide.Meter.self, "m"]
             try await meter.watch()
-            try await auction.extend(by: .seconds(5000))
-            try await cluster.advance(by: .seconds(3600))
-            #expect(try await cluster.hub.pending(of: "a").timerCount == 1)
-            try await cluster.advance(by: .seconds(3600))
-            #expect(try await cluster.hub.pending(of: "a").isEmpty)
+            for price in 1...2 {
+                try await auction.bid(price)
+                try await cluster.advance(by: .seconds(40))
+                #expect(try await auction.isOpen)
+            }
+            try await cluster.advance(by: .seconds(7200))
+            #expect(try await !auction.isOpen)
             #expect(try await meter.total == 2)
         }
     }
