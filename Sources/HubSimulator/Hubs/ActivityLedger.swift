@@ -32,12 +32,13 @@ struct ActivityLedger {
     /// The arguments and results of calls with reports, because a simulated call carries only its number.
     var reports: [Int: ActivityReport] = [:]
     var results: [Int: Bool] = [:]
+    /// The processes that have merged a state with one copy. That is a fork, so their activities may begin again.
+    var forked: Set<ChildID> = []
 
     mutating func begin(_ key: Int, on hub: HostedHub) {
         entries[key]?.begins += 1
         guard let entry = entries[key], entry.begins > Self.terms[entry.name]?.attempts ?? 0, hub.world.losesNothing,
-            // A merge with a state that had one copy is a fork.
-            hub.world.once.forkedTimers.isEmpty
+            forked.isDisjoint(with: [entry.maker, entry.maker.heir])
         else { return }
         hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times")
     }

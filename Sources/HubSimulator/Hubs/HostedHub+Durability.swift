@@ -110,7 +110,7 @@ extension HostedHub {
         case .endStandby(let standby, _): standbys[standby] = nil
         case .promoted(let ticket, let standby): promoted(standby, for: ticket)
         case .release(let number, let tickets, let loss): for ticket in tickets { release(ticket, of: number, loss) }
-        case .merge(let number, _, let mine, let theirs):
+        case .merge(let number, let child, let mine, let theirs):
             var merged: HandedState?
             if world.plan.conditions.hubs.merges {
                 let state = world.calls.merge(
@@ -118,6 +118,7 @@ extension HostedHub {
                 for fork in [mine] + theirs where fork.lineage?.id.copies == 1 {
                     let timers = (try? RecordContents(fork))?.library.allTimers ?? []
                     world.once.forkedTimers.formUnion(timers.map { CallBook.state(in: $0.call.arguments) })
+                    world.activities.forked.insert(child.id)
                 }
                 merged = try? RecordWriter.merge([mine] + theirs, as: (1, CallBook.bytes(of: state)), with: mine.gate)
             }
