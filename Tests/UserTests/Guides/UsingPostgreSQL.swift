@@ -9,6 +9,8 @@ enum PostgreSQLGuide {
     #if Postgres
         static func tune(_ configuration: inout HubConfiguration) {
             // Doc: UsingPostgreSQL.md
+            configuration.store = .postgres("postgresql://shop@db/shop")
+            configuration.partition = .majority(initialSize: 3)
             configuration.authority = .postgres("postgresql://shop@db/shop")
             let driver = LibpqDriver("postgresql://shop@db/shop", connections: 8, timeLimit: .seconds(60))
             configuration.store = .postgres(driver)
