@@ -115,7 +115,8 @@ struct CampaignTests {
 
     @Test("every exception of the checkers quotes a sentence of the promises")
     func exceptions() throws {
-        let promises = try SimulationFiles.text(of: "../PROMISES.md").replacing("\n", with: " ")
+        let promises = try SimulationFiles.text(of: "../PROMISES.md").split(whereSeparator: \.isWhitespace)
+            .joined(separator: " ")
         let table = try SimulationFiles.text(of: "README.md").split(separator: "\n")
             .drop { !$0.hasPrefix("| Situation") }.prefix { $0.hasPrefix("|") }.dropFirst(2)
         #expect(!table.isEmpty)

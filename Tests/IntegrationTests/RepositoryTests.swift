@@ -206,7 +206,7 @@ struct RepositoryTests {
 
     @Test("each promise names its suites, and they exist")
     func promises() throws {
-        let promises = try Repository.text(of: "PROMISES.md").components(separatedBy: "\n## ").dropFirst()
+        let promises = try Repository.text(of: "PROMISES.md").components(separatedBy: "\n### ").dropFirst()
         #expect(promises.count >= 10)
         let declared = Set(
             Repository.swiftFiles(in: ["Tests"]).flatMap(\.lines).filter { $0.last == "{" }
