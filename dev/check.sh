@@ -8,8 +8,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # The sibling packages symlink our sources; lint only their own files.
-mapfile -t others < <(find Benchmarks Fuzz Examples -name '*.swift' -not -path '*/.build*' 2>/dev/null)
-swift format lint --strict --recursive Sources Tests Plugins Package.swift "${others[@]}"
+find Benchmarks Fuzz Examples -name '*.swift' -not -path '*/.build*' -print0 |
+    xargs -0 swift format lint --strict --recursive Sources Tests Plugins Package.swift
 
 export SWIFT_BACKTRACE=enable=no
 log=$(mktemp)
