@@ -99,13 +99,13 @@ struct OverviewTests {
             var description: String { "disk \u{1B}[31m is full" }
         }
 
-        private let (blows, source) = AsyncStream.makeStream(of: Void.self)
+        private let blows = AsyncStream.makeStream(of: Void.self)
 
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-        distributed func hit() { source.yield() }
+        distributed func hit() { blows.continuation.yield() }
 
-        func run() async throws { for await _ in blows { throw Broken() } }
+        func run() async throws { for await _ in blows.stream { throw Broken() } }
     }
 
     @Test("another node shows a failure with its count, while the process is up and with its retry while it is down")

@@ -7,17 +7,17 @@ internal import ProcessHub
 distributed actor StormProcess: HubProcess {
     struct Crash: Error {}
 
-    private let (orders, giveOrder) = AsyncStream.makeStream(of: Void.self)
+    private let orders = AsyncStream.makeStream(of: Void.self)
 
     init(_ arguments: NoArguments, actorSystem: HubActorSystem) {
         self.actorSystem = actorSystem
     }
 
-    distributed func crash() { giveOrder.yield() }
+    distributed func crash() { orders.continuation.yield() }
 
     /// Runs until `crash()` is called, then throws.
     func run() async throws {
-        for await _ in orders { throw Crash() }
+        for await _ in orders.stream { throw Crash() }
         try await Task.sleep(for: .seconds(1 << 30))
     }
 }

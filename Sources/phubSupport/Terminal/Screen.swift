@@ -29,7 +29,7 @@ package struct Screen {
             return lines
         }
         let width = Int(size.ws_col)
-        let broken = lines.flatMap { line -> [String] in
+        let broken: [String] = lines.flatMap { line -> [String] in
             // A line has its colour codes at its ends.
             let start = line.hasPrefix("\u{1B}") ? String(line.prefix { $0 != "m" }) + "m" : ""
             let end = start.isEmpty ? "" : "\u{1B}[0m"
