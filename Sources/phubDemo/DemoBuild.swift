@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What differs between a debug and a release build of the demo. A debug build has a size that two busy cores carry.
+/// What differs between the builds of the demo. A debug build has a size that two busy cores carry.
 enum DemoBuild {
+    /// Whether the demo lets a process trap. Only on Linux does a node survive that long enough to hand over.
+    #if os(Linux)
+        static let showsTrap = true
+    #else
+        static let showsTrap = false
+    #endif
+
     #if DEBUG
         static let processes = 200
         static let clients = 2

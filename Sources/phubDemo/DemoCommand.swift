@@ -11,10 +11,10 @@ package struct DemoCommand: AsyncParsableCommand {
         abstract: "Lets nodes join, leave and die under load, and counts what that costs.",
         discussion: """
             Three nodes on this machine run counters, and clients on each node call those of all. Under that load a \
-            fourth node joins, one leaves by SIGTERM, one is killed with SIGKILL, and on one a process divides by \
-            zero. After each step, every counter is compared with what its callers were told. Ends with 0 if no \
-            acknowledged update was lost, only the kill failed calls, and every counter runs exactly once; else with \
-            1, and says what is wrong.
+            fourth node joins, one leaves by SIGTERM, and one is killed with SIGKILL. On Linux, a process then \
+            divides by zero. After each step, every counter is compared with what its callers were told. Ends with 0 \
+            if no acknowledged update was lost, only the kill failed calls, and every counter runs exactly once; else \
+            with 1, and says what is wrong.
             """)
 
     @Option(help: "Approximate duration of the load.") var seconds = 12.0

@@ -57,7 +57,7 @@ struct DemoRun {
         var report = DemoReport(
             quiet: quiet, deploy: deploy.since(quiet), afterDeploy: afterDeploy, moved: moved,
             kill: table.total.since(deploy), restored: restored, afterKill: afterKill)
-        report.trap = try await trap()
+        if DemoBuild.showsTrap { report.trap = try await trap() }
         show()
         for line in [""] + report.lines(screen.style) { screen.say(line) }
         return report.isClean

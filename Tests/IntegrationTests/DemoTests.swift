@@ -17,12 +17,12 @@ struct DemoTests {
         #expect(text.contains("acknowledged updates lost in join and leave: 0\ncalls failed: 0\n"))
         #expect(text.contains("longest pause of one process: ") && text.contains("processes moved, with their state: "))
         #expect(text.contains("acknowledged updates lost with it: 0\n"))
-        #expect(text.contains("its caller is told: trapped: demo/divider trapped in divide(_:by:) on d"))
-        #expect(text.contains("acknowledged updates lost with its node: 0\ncalls failed: 0\n"))
+        #expect(text.contains("its caller is told: trapped: demo/divider trapped in divide(_:by:) on d") == isLinux)
+        #expect(text.contains("acknowledged updates lost with its node: 0\ncalls failed: 0\n") == isLinux)
         #expect(text.contains("every process runs exactly once"))
         // The progress lines count no process on a node that has ended.
         #expect(text.contains(#/processes on a \d+, c \d+, d \d+\nnode b has left/#), "\(text)")
-        #expect(text.contains(#/processes on a \d+\nnode d has ended/#), "\(text)")
+        #expect(text.contains(#/processes on a \d+\nnode d has ended/#) == isLinux, "\(text)")
         #if DEBUG
             #expect(text.hasPrefix("This is a debug build") && text.contains("swift run -c release phub-demo"))
         #endif
