@@ -17,6 +17,7 @@ public struct Live: SuiteTrait, TestTrait, TestScoping {
     public func provideScope(
         for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void
     ) async throws {
+        _ = OpenFiles.isRaised
         let isSerial = test.traits.contains { $0 is ParallelizationTrait }
         await Places.shared.take(isSerial: isSerial)
         defer { Places.shared.giveBack(isSerial: isSerial) }
