@@ -13,7 +13,7 @@ final class CallServer: NodePart, Sendable {
     let context: NodeContext
     /// Gets the answers of loopback calls, and the casts that must go on.
     let sender: CallSender
-    let memory = ReplyMemory(limit: MemoryLimits(available: MachineMemory.available).replyBytes)
+    let memory: ReplyMemory
     let pause = CallPause()
     let watch: TurnWatch
     /// Whether any hub of this node has had an interceptor.
@@ -22,6 +22,8 @@ final class CallServer: NodePart, Sendable {
 
     init(_ context: NodeContext, _ sender: CallSender) {
         (self.context, self.sender) = (context, sender)
+        memory = ReplyMemory(
+            limit: MemoryLimits(available: context.availableMemory.load(ordering: .relaxed)).replyBytes)
         watch = TurnWatch(context.table, callDeadline: context.callDeadline)
         watch.onOverdue { place in self.overdue(place) }
     }

@@ -18,6 +18,8 @@ final class NodeContext: Sendable {
     let clocks = ClockBoard()
     let waits = Waits()
     let waitingBytes: Budget
+    /// The bytes of memory that the machine or container had at the node's last sample.
+    let availableMemory: Atomic<UInt64>
     let logger: Logger
     let meters = Meters()
     let observatory: Observatory
@@ -39,7 +41,9 @@ final class NodeContext: Sendable {
         rawIncarnation = Atomic(incarnation.rawValue)
         observatory = Observatory(of: name)
         links = PeerLinks(logger, meters)
-        waitingBytes = Budget(limit: MemoryLimits(available: MachineMemory.available).waitingBytes)
+        let memory = MachineMemory.available()
+        availableMemory = Atomic(memory)
+        waitingBytes = Budget(limit: MemoryLimits(available: memory).waitingBytes)
         codec = Codec { [system] in system.value }
         stateCodec = .ofStates { [system] in system.value }
         clock = Mutex(StampClock(incarnation: incarnation))
@@ -67,6 +71,7 @@ extension NodePart {
     var bans: BanBoard { context.bans }
     var waits: Waits { context.waits }
     var waitingBytes: Budget { context.waitingBytes }
+    var availableMemory: UInt64 { context.availableMemory.load(ordering: .relaxed) }
     var logger: Logger { context.logger }
     var meters: Meters { context.meters }
     var observatory: Observatory { context.observatory }

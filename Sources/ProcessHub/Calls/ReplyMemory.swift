@@ -8,14 +8,17 @@ final class ReplyMemory: Sendable {
     private struct State {
         var ring = ExpiryRing(lifetime: Limits.windowTime, capacity: Limits.nodeWindowEntries)
         var bytes = 0
+        var limit: Int
         var isSwept = false
     }
 
-    private let limit: Int
-    private let state = Mutex(State())
+    private let state: Mutex<State>
 
     /// - Parameter limit: in bytes.
-    init(limit: Int) { self.limit = limit }
+    init(limit: Int) { state = Mutex(State(limit: limit)) }
+
+    /// Replies beyond a lowered limit are evicted when the next one is cached, or expire.
+    func resize(to limit: Int) { state.withLock { $0.limit = limit } }
 
     /// Tracks the reply that a gate has cached, so that it expires.
     func remember(_ call: WireCall, growth: Int, at now: Instant, sweeping deadlines: Deadlines) {
@@ -23,7 +26,7 @@ final class ReplyMemory: Sendable {
         let (evicted, mustSweep, isOver) = state.withLock { state in
             defer { state.isSwept = true }
             state.bytes += growth
-            return (state.ring.append(key, at: now), !state.isSwept, state.bytes > limit)
+            return (state.ring.append(key, at: now), !state.isSwept, state.bytes > state.limit)
         }
         if let evicted { forget(evicted) }
         if mustSweep { armSweep(deadlines, at: now.advanced(by: Limits.windowTime)) }
@@ -40,7 +43,7 @@ final class ReplyMemory: Sendable {
             let evicted = gate.replies.compactMap { reply in
                 state.ring.append(ExpiryRing.Key(owner: instance, request: reply.request), at: now)
             }
-            return (evicted, !state.isSwept, state.bytes > limit)
+            return (evicted, !state.isSwept, state.bytes > state.limit)
         }
         for key in evicted { forget(key) }
         if mustSweep { armSweep(deadlines, at: now.advanced(by: Limits.windowTime)) }
@@ -62,7 +65,7 @@ final class ReplyMemory: Sendable {
 
     /// Evicts the oldest replies while over the byte limit. Their requests stay marked as executed.
     private func shed() {
-        while let key = state.withLock({ $0.bytes > limit ? $0.ring.popOldest() : nil }) {
+        while let key = state.withLock({ $0.bytes > $0.limit ? $0.ring.popOldest() : nil }) {
             guard let instance = key.owner as? Instance else { continue }
             let freed = instance.dropReply(to: key.request)
             state.withLock { $0.bytes -= freed }

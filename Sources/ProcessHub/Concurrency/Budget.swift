@@ -4,16 +4,19 @@ internal import Synchronization
 
 /// Limits how much of a resource is in use at once.
 final class Budget: Sendable {
-    private let limit: Int
+    private let limit: Atomic<Int>
     private let used = Atomic<Int>(0)
 
     init(limit: Int) {
-        self.limit = limit
+        self.limit = Atomic(limit)
     }
+
+    /// What is in use beyond a lowered limit stays claimed until it is released.
+    func resize(to limit: Int) { self.limit.store(limit, ordering: .relaxed) }
 
     /// - Returns: whether there was room.
     func claim(_ amount: Int) -> Bool {
-        if used.add(amount, ordering: .relaxed).newValue <= limit { return true }
+        if used.add(amount, ordering: .relaxed).newValue <= limit.load(ordering: .relaxed) { return true }
         release(amount)
         return false
     }
@@ -23,5 +26,5 @@ final class Budget: Sendable {
     }
 
     var inUse: Int { used.load(ordering: .relaxed) }
-    var free: Int { limit - inUse }
+    var free: Int { limit.load(ordering: .relaxed) - inUse }
 }

@@ -5,12 +5,14 @@ internal import Foundation
 /// The memory available to this OS process: physical memory, or the cgroup (container) limit if that is lower.
 enum MachineMemory {
     #if os(Linux)
-        /// In bytes; does not change while a process runs.
-        static let available: UInt64 = {
-            let groups = read("/proc/self/cgroup") ?? ""
-            let limits = files(of: groups).compactMap(read).compactMap(bytes)
+        /// In bytes. Each call reads the files again, because a container can be resized while it runs.
+        ///
+        /// - Parameter root: the folder that contains `proc` and `sys`.
+        static func available(under root: String = "") -> UInt64 {
+            let groups = read(root + "/proc/self/cgroup") ?? ""
+            let limits = files(of: groups).compactMap { read(root + $0) }.compactMap(bytes)
             return limits.reduce(ProcessInfo.processInfo.physicalMemory, min)
-        }()
+        }
 
         /// The resident set size in bytes; 0 if unavailable.
         static var used: UInt64 {
@@ -48,7 +50,7 @@ enum MachineMemory {
             FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) }
         }
     #else
-        static let available = ProcessInfo.processInfo.physicalMemory
+        static func available(under root: String = "") -> UInt64 { ProcessInfo.processInfo.physicalMemory }
 
         /// The resident set size in bytes; 0 if unavailable.
         static var used: UInt64 {

@@ -83,7 +83,7 @@ final class Durability: Sendable {
         }
         standbys = StandbyInstances(hub, settings, driver, instances, records, log)
         idle = IdleWatch(driver, instances, hasStore: storage != nil)
-        memory = MemoryWatch(settings, idle, logger)
+        memory = MemoryWatch(settings, calls.context, idle, logger)
         performer.target.withLock { $0 = self }
         storage?.writer.bind { [driver, weak self] answers in
             if calls.rig != nil { for answer in answers { self?.showTest(answer) } }

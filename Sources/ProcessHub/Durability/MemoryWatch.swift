@@ -8,7 +8,8 @@ internal import Synchronization
 
 /// Measures the program's memory for a hub with entities, and does what ``MemoryPressure`` says.
 final class MemoryWatch: Sendable {
-    private let limit: UInt64
+    private let configuredLimit: UInt64
+    private let node: NodeContext
     private let threshold: Double?
     private let idle: IdleWatch
     private let logger: Logger
@@ -16,9 +17,12 @@ final class MemoryWatch: Sendable {
     private let isOver = Atomic(false)
     private let next = Mutex((trim: Instant.zero, warning: Instant.zero))
 
-    init(_ settings: DurabilitySettings, _ idle: IdleWatch, _ logger: Logger) {
-        (limit, threshold, self.idle, self.logger) = (settings.memoryLimit, settings.sleepsAboveMemory, idle, logger)
+    init(_ settings: DurabilitySettings, _ node: NodeContext, _ idle: IdleWatch, _ logger: Logger) {
+        (configuredLimit, threshold) = (settings.memoryLimit, settings.sleepsAboveMemory)
+        (self.node, self.idle, self.logger) = (node, idle, logger)
     }
+
+    private var limit: UInt64 { min(configuredLimit, node.availableMemory.load(ordering: .relaxed)) }
 
     var refusesWakes: Bool { isFull.load(ordering: .relaxed) }
 

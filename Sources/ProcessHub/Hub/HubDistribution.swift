@@ -83,7 +83,7 @@ final class HubDistribution: Sendable {
         }
         BlockingWork.start { [self] in
             let processors = used.withLock { $0.fraction() }
-            let memory = Double(MachineMemory.used) / Double(max(1, MachineMemory.available))
+            let memory = Double(MachineMemory.used) / Double(max(1, calls.availableMemory))
             handler.post(
                 .loadMeasured(
                     NodeLoad(processors: processors, memory: memory, waitingCalls: waitingCalls)))

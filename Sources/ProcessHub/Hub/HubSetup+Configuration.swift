@@ -27,7 +27,7 @@ extension HubSetup {
         clockTolerance = configuration.clockTolerance
         self.distance = distance
         sleepsAboveMemory = configuration.sleepsAboveMemory
-        memoryLimit = min(configuration.memoryLimit.map(UInt64.init) ?? .max, MachineMemory.available)
+        memoryLimit = configuration.memoryLimit.map(UInt64.init) ?? .max
     }
 }
 

@@ -28,6 +28,8 @@ final class Sampler: Sendable {
         var probes: [HubID: StoreProbe] = [:]
         /// The continuous clock and the CPU time at the last sample.
         var last = (elapsed: Clock.elapsedNanoseconds(), processor: Clock.processorNanoseconds())
+        /// The folder under which the container's memory limit is read. Only tests change it.
+        var systemRoot = ""
     }
 
     let state = Mutex(State())
@@ -74,6 +76,7 @@ extension Node {
 
     /// Ends the current step.
     package func takeSample() {
+        followMemoryLimit()
         let (now, processor) = (Clock.elapsedNanoseconds(), Clock.processorNanoseconds())
         let last = sampler.state.withLock { state in
             defer { state.last = (now, processor) }
@@ -97,6 +100,15 @@ extension Node {
             tell(.keep(sample, Sampler.Source(node: name, incarnation: calls.incarnation.rawValue)), to: keeper.name)
         }
         for hub in hubs { probeStore(of: hub.runtime, at: now) }
+    }
+
+    /// Reads the container's memory limit again, and fits the buffers of calls to it.
+    private func followMemoryLimit() {
+        let available = MachineMemory.available(under: sampler.state.withLock { $0.systemRoot })
+        let limits = MemoryLimits(available: available)
+        calls.context.availableMemory.store(available, ordering: .relaxed)
+        calls.waitingBytes.resize(to: limits.waitingBytes)
+        calls.server.memory.resize(to: limits.replyBytes)
     }
 
     /// The cores in use during the last step, or since the start before the first one.

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Distributed
 import Foundation
+import Synchronization
+import TestSupport
 import Testing
 
 @testable import ProcessHub
@@ -30,11 +33,45 @@ import Testing
         func limits(text: String, bytes: UInt64?) {
             #expect(MachineMemory.bytes(of: text) == bytes)
         }
+
+        distributed actor Shelf: Entity {
+            var state = 0
+
+            distributed var count: Int { state }
+        }
+
+        @Test("a running node follows its container's memory limit down and up", .live)
+        func resized() async throws {
+            let root = FileManager.default.temporaryDirectory.appending(path: "container-\(UUID())")
+            defer { try? FileManager.default.removeItem(at: root) }
+            for folder in ["proc/self", "sys/fs/cgroup"] {
+                try FileManager.default.createDirectory(
+                    at: root.appending(path: folder), withIntermediateDirectories: true)
+            }
+            try Data("0::/\n".utf8).write(to: root.appending(path: "proc/self/cgroup"))
+            let node = testNode("a")
+            node.sampler.state.withLock { $0.systemRoot = root.path }
+            let hub = try Hub("test", on: node) { $0.processes = [Shelf.self] }
+            @Sendable func resize(to limit: String, refusesWakes: Bool) async throws {
+                try Data(limit.utf8).write(to: root.appending(path: "sys/fs/cgroup/memory.max"), options: .atomic)
+                node.takeSample()
+                try await eventually { hub.runtime.durability.memory.refusesWakes == refusesWakes }
+            }
+            try await running(node) {
+                #expect(try await hub[Shelf.self, "before"].count == 0)
+                try await resize(to: "1048576\n", refusesWakes: true)
+                #expect(await failure { try await hub[Shelf.self, "during"].count }?.code == .overloaded)
+                #expect(node.calls.waitingBytes.free == 4 << 20)
+                try await resize(to: "max\n", refusesWakes: false)
+                #expect(try await hub[Shelf.self, "after"].count == 0)
+                #expect(node.calls.waitingBytes.free > 4 << 20)
+            }
+        }
     #endif
 
     @Test("the machine's memory is positive, and the process's limit does not exceed it")
     func here() {
-        #expect((1...ProcessInfo.processInfo.physicalMemory).contains(MachineMemory.available))
+        #expect((1...ProcessInfo.processInfo.physicalMemory).contains(MachineMemory.available()))
         #expect(MachineMemory.used > 0)
     }
 }
