@@ -7,7 +7,7 @@ import Testing
 @Test("the deprecated names of a hub's methods do what the new ones do", .live)
 @available(*, deprecated)
 func formerNames() async throws {
-    let hub = try Hub("former", on: ReleasedAPITests.node("a")) { $0.register(PlainKind.self) }
+    let hub = try Hub("former", on: ReleasedAPITests.node("a")) { $0.processes = [PlainKind.self] }
     try await hub.node.run {
         try await hub.start(PlainKind.self, id: "p", metadata: ["region": "eu"])
         let entry = try #require(hub.lookup("p"))
