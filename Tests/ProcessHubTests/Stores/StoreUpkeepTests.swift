@@ -87,9 +87,12 @@ struct StoreUpkeepTests {
             let open = await #expect(throws: HubError.self) {
                 try await cluster.hub.stop("bad", options: .init(deadline: .seconds(1)))
             }
-            #expect(open?.code == .notStored)
+            #expect(open?.code == .notStored && open?.outcome == .unknown)
             store.refuses.withLock { $0 = false }
-            try await cluster.hub.stop("bad")
+            // The first stop may take effect now, before its repeat arrives.
+            let repeated = await failure { try await cluster.hub.stop("bad") }
+            #expect(repeated == nil || repeated?.code == .unknownProcess)
+            #expect(try await cluster.hub.locate("bad") == nil)
             try await eventually { storage.writer.unwritten(.state("bad")) == nil }
         }
     }
