@@ -64,6 +64,9 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
         .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
         .package(url: "https://github.com/apple/swift-crypto", "3.12.3"..<"5.0.0"),
+        // For the tests.
+        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
+        .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],
     targets: [
         .target(
@@ -232,12 +235,23 @@ let package = Package(
             ],
             swiftSettings: settings),
         .plugin(name: "GenerateDocumentation", capability: .command(intent: .documentationGeneration())),
-        .target(name: "TestDirectories", path: "Tests/TestDirectories"),
         .target(
-            name: "TestSupport", dependencies: ["TestDirectories"], path: "Tests/TestSupport", swiftSettings: settings),
+            name: "TestTools",
+            dependencies: [
+                .product(name: "Subprocess", package: "swift-subprocess"),
+                .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
+            ],
+            path: "Tests/TestTools", swiftSettings: settings),
+        .target(
+            name: "TestSupport", dependencies: ["TestTools"], path: "Tests/TestSupport", swiftSettings: settings),
+        .target(name: "TestEtcd", dependencies: ["TestTools"], path: "Tests/TestEtcd", swiftSettings: settings),
+        .target(
+            name: "TestPostgres", dependencies: ["TestEtcd", "TestTools"], path: "Tests/TestPostgres",
+            swiftSettings: settings),
+        // Programs that tests and the scripts in dev/ run.
         .executableTarget(
             name: "body-program",
-            dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/BodyProgram",
+            dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/Programs/Body",
             swiftSettings: settings),
         .executableTarget(
             name: "handoff-program",
@@ -247,14 +261,29 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
             ],
-            path: "Tests/HandoffProgram",
+            path: "Tests/Programs/Handoff",
             swiftSettings: settings),
         .executableTarget(
             name: "trap-program",
-            dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/TrapProgram",
+            dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/Programs/Trap",
             swiftSettings: settings),
-        .target(name: "TestEtcd", path: "Tests/TestEtcd", swiftSettings: settings),
-        .target(name: "TestPostgres", dependencies: ["TestEtcd"], path: "Tests/TestPostgres", swiftSettings: settings),
+        .executableTarget(
+            name: "etcd-program",
+            dependencies: [
+                "HubEtcd", "HubPostgres", "ProcessHub", "TestEtcd", "TestPostgres", "TestTools",
+                .product(name: "Logging", package: "swift-log"),
+            ],
+            path: "Tests/Programs/Etcd", swiftSettings: settings),
+        .executableTarget(
+            name: "shop-program",
+            dependencies: [
+                "HubPostgres", "ProcessHub", "TestPostgres", "TestTools",
+                .product(name: "Logging", package: "swift-log"),
+            ],
+            path: "Tests/Programs/Shop", swiftSettings: settings),
+        .executableTarget(
+            name: "store-program", dependencies: ["HubStores", "HubCore", "ProcessHub"], path: "Tests/Programs/Store",
+            swiftSettings: settings),
         .testTarget(
             name: "HubPostgresTests",
             dependencies: [
@@ -262,26 +291,10 @@ let package = Package(
                 "TestPostgres", "TestSupport",
             ],
             swiftSettings: settings),
-        .executableTarget(
-            name: "etcd-program",
-            dependencies: [
-                "HubEtcd", "HubPostgres", "ProcessHub", "TestEtcd", "TestPostgres",
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            path: "Tests/EtcdProgram", swiftSettings: settings),
-        .executableTarget(
-            name: "shop-program",
-            dependencies: [
-                "HubPostgres", "ProcessHub", "TestPostgres", .product(name: "Logging", package: "swift-log"),
-            ],
-            path: "Tests/ShopProgram", swiftSettings: settings),
         .testTarget(
             name: "HubEtcdTests", dependencies: ["HubEtcd", "HubCore", "HubStores", "TestEtcd", "TestSupport"],
             swiftSettings: settings),
         .testTarget(name: "HubCoreTests", dependencies: ["HubCore", "TestSupport"], swiftSettings: settings),
-        .executableTarget(
-            name: "store-program", dependencies: ["HubStores", "HubCore", "ProcessHub"], path: "Tests/StoreProgram",
-            swiftSettings: settings),
         .testTarget(
             name: "HubStoresTests", dependencies: ["store-program", "HubStores", "HubCore", "TestSupport"],
             exclude: ["Format1"], swiftSettings: settings),

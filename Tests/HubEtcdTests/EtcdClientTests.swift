@@ -102,7 +102,7 @@ struct EtcdClientTests {
         let folder = FileManager.default.temporaryDirectory.appending(path: "tls-\(UUID())")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
-        let (own, other) = (try certificate("own", in: folder), try certificate("other", in: folder))
+        let (own, other) = (try await certificate("own", in: folder), try await certificate("other", in: folder))
         let etcd = try await EtcdServer(flags: [
             "--cert-file=\(own.pem)", "--key-file=\(own.key)", "--trusted-ca-file=\(own.pem)", "--client-cert-auth",
         ])
@@ -121,19 +121,14 @@ struct EtcdClientTests {
     }
 
     /// One that is its own authority.
-    private func certificate(_ name: String, in folder: URL) throws -> (pem: String, key: String) {
+    private func certificate(_ name: String, in folder: URL) async throws -> (pem: String, key: String) {
         let (pem, key) = ("\(folder.path)/\(name).pem", "\(folder.path)/\(name).key")
-        let process = Process()
-        process.executableURL = URL(filePath: "/usr/bin/env")
-        process.arguments = [
+        try await RunningProgram.output(of: [
             "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
             // The LibreSSL of macOS would spell out the curve, which etcd refuses.
             "-pkeyopt", "ec_param_enc:named_curve", "-subj",
             "/O=\(name)", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", pem,
-        ]
-        process.standardError = FileHandle.nullDevice
-        try process.run()
-        process.waitUntilExit()
+        ])
         return (pem, key)
     }
 

@@ -67,7 +67,7 @@ struct EtcdLeaseTests {
         #expect(await isGranted(2, under: 10, by: a))
         etcd.post("kv/compaction", #"{"revision": "4"}"#)
         etcd.send(SIGKILL, to: 0)
-        try etcd.start(0)
+        try await etcd.start(0)
         #expect(await changes.next() == .leaseEnded)
         try await a.release(claims(2, 10))
         #expect(await changes.next() == .released(["c-0", "c-1"]))

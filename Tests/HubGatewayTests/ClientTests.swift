@@ -91,13 +91,8 @@ struct ClientTests {
 
     @Test("the JavaScript client passes the same table", .needs(.nodeJS))
     func javaScript() async throws {
-        let node = Process()
-        node.executableURL = URL(filePath: "/usr/bin/env")
-        node.arguments = ["node", Table.folder.appending(path: "cases.mjs").path]
-        node.standardOutput = FileHandle.nullDevice
-        try node.run()
-        try await eventually { !node.isRunning }
-        #expect(node.terminationStatus == 0, "run: node Tests/HubGatewayTests/cases.mjs")
+        let (status, output) = try await RunningProgram.run(["node", Table.folder.appending(path: "cases.mjs").path])
+        #expect(status == 0, "\(output)")
     }
 
     @Test("a result or a refusal that does not decode is a lost answer")

@@ -5,6 +5,7 @@ import HubClient
 import HubGateway
 import HubTesting
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import ProcessHub

@@ -10,6 +10,7 @@ import NIOCore
 import ProcessHub
 import ServiceLifecycle
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HubClient
@@ -69,17 +70,6 @@ final class Shared<Value: Sendable>: Sendable {
     }
 }
 
-func eventually(
-    isolation: isolated (any Actor)? = #isolation, at place: SourceLocation = #_sourceLocation,
-    _ holds: () async throws -> Bool
-) async throws {
-    let end = ContinuousClock.now + .seconds(30)
-    while try await !holds() {
-        try #require(ContinuousClock.now < end, sourceLocation: place)
-        try await Task.sleep(for: .milliseconds(10))
-    }
-}
-
 /// Follows a pad's text for as long as it is held.
 final class Watcher: Sendable {
     private let shown = Shared("")
@@ -95,8 +85,8 @@ final class Watcher: Sendable {
 
     deinit { task.cancel() }
 
-    func shows(_ text: String, at place: SourceLocation = #_sourceLocation) async throws {
-        try await eventually(at: place) { shown.value == text }
+    func shows(_ text: String, file: String = #fileID, line: Int = #line) async throws {
+        try await eventually("\(text), not \(shown.value)", file: file, line: line) { shown.value == text }
     }
 }
 

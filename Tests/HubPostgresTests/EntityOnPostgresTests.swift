@@ -35,7 +35,7 @@
     // The setup of "Going to production".
     extension PostgresTests {
         private func runTills(hasAuthority: Bool = false, _ body: (TestCluster) async throws -> Void) async throws {
-            let address = try TestDatabase().address
+            let address = try await TestDatabase().address
             try await withTestCluster(nodes: 3) {
                 $0.processes = [Till.self]
                 $0.store = .postgres(address)
@@ -48,7 +48,7 @@
 
         @Test("the check of a release makes no tables, and reads in a read-only session", .live)
         func checkedRelease() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             let address = database.address + "?target_session_attrs=any"
             func check() async throws -> ReleaseReport {
                 try await Hub.checkRelease("shop") {
@@ -61,7 +61,7 @@
                 ($0.processes, $0.store) = ([Till.self], .postgres(address))
             }
             try await node.run { _ = try await hub[Till.self, "t"].add(1) }
-            try database.execute("alter database \(database.name) set default_transaction_read_only = on")
+            try await database.execute("alter database \(database.name) set default_transaction_read_only = on")
             #expect(try await check().kinds.map(\.events) == [1])
         }
 
@@ -77,7 +77,7 @@
                 await #expect(throws: Till.Declined.self) { try await till.add(-1) }
 
                 try await cluster.crash(try cluster.host(of: "Till:till"))
-                try await until { (try? await till.sum) != nil }
+                try await eventually { (try? await till.sum) != nil }
                 #expect(try await withIdempotencyKey("first") { try await till.add(5) } == 5)
                 #expect(try await till.add(2) == 7)
                 try await cluster.advance(by: .seconds(600))
@@ -102,15 +102,15 @@
                 let error = await #expect(throws: HubError.self) { try await tills[0].add(1) }
                 #expect(error?.outcome == .unknown)
 
-                try await until { try cluster.hub(on: host).hasSteppedAside }
+                try await eventually { try cluster.hub(on: host).hasSteppedAside }
                 try await cluster.settle()
                 #expect(try await cluster.hub.allChildren().allSatisfy { $0.host?.node != host })
                 for (place, till) in tills.enumerated() { #expect(try await till.add(1) == (place == 0 ? 3 : 2)) }
 
                 try await cluster.setStore(.working)
-                try await until { try !cluster.hub(on: host).hasSteppedAside }
+                try await eventually { try !cluster.hub(on: host).hasSteppedAside }
                 // No node runs it for a moment while it moves back.
-                try await until { (try? cluster.host(of: "Till:0")) == host }
+                try await eventually { (try? cluster.host(of: "Till:0")) == host }
                 #expect(try await tills[0].sum == 3)
                 #expect(try cluster.nodes.allSatisfy { try cluster.hub(on: $0).statesSetAside().isEmpty })
             }

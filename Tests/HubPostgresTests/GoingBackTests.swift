@@ -31,7 +31,7 @@
             "after the database has gone back, running entities keep their calls and timers", .live,
             arguments: [false, true])
         func goingBack(hasAuthority: Bool) async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             let tables = ["process_hub_records", "process_hub_owners"]
             try await withTestCluster(nodes: 3) { [address = database.address] in
                 $0.processes = [Logbook.self]
@@ -40,27 +40,27 @@
             } body: { cluster in
                 let books = (0..<6).map { cluster.hub[Logbook.self, "\($0)"] }
                 for book in books { try await book.write(lines: 20) }
-                try database.execute(tables.map { "create table old_\($0) as table \($0);" }.joined())
+                try await database.execute(tables.map { "create table old_\($0) as table \($0);" }.joined())
                 for book in books {
                     try await book.write(lines: 40)
                     try await book.setAlarm()
                 }
                 let query = "select sum(length(value)) from process_hub_records where hub like '%journal'"
-                let before = try database.execute(query)
-                try database.execute(
+                let before = try await database.execute(query)
+                try await database.execute(
                     "begin; lock \(tables.reversed().joined(separator: ", "));"
                         + tables.map { "delete from \($0); insert into \($0) table old_\($0);" }.joined() + "commit")
-                try #require(try database.execute(query) != before)
+                try #require(try await database.execute(query) != before)
 
                 // The others are saved again without a call.
                 for book in books[..<2] {
-                    try await until {
+                    try await eventually {
                         (try? await withIdempotencyKey("again") { try await book.write(lines: 1) }) != nil
                     }
                 }
                 let hints = "select count(*) from process_hub_records where hub like '%due'"
-                try await until { try database.execute(hints).contains("6") }
-                try await until { (try? await books[0].count) != nil }
+                try await eventually { try await database.execute(hints).contains("6") }
+                try await eventually { (try? await books[0].count) != nil }
                 try await cluster.restartAll()
                 try await cluster.advance(by: .seconds(3_601))
                 for (place, book) in books.enumerated() {

@@ -34,7 +34,7 @@
     extension PostgresTests {
         @Test("the store keeps all rules, whatever the database's encoding", .live)
         func rules() async throws {
-            let database = try TestDatabase("encoding 'LATIN1' template template0")
+            let database = try await TestDatabase("encoding 'LATIN1' template template0")
             try await PostgresStore.postgres(database.address).check()
         }
 
@@ -42,7 +42,7 @@
             "store and authority work through PgBouncer in transaction mode", .live,
             .needs(.pgbouncer))
         func pooled() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             let address = database.server.address(of: database.name, port: try await database.server.startPooler())
             try await PostgresStore.postgres(address).check(largestValueBytes: 1 << 20)
             let (a, b) = (try await Self.lease("a", at: address), try await Self.lease("b", at: address))
@@ -64,7 +64,7 @@
 
         @Test("a direct connection prepares frequent statements, and goes on if its session loses them", .live)
         func prepared() async throws {
-            let driver = LibpqDriver(try TestDatabase().address, connections: 1)
+            let driver = LibpqDriver(try await TestDatabase().address, connections: 1)
             #expect(try await Self.preparedAfterManyWrites(through: driver) == 2)
             _ = try await driver.rows(of: "discard all", [])
             #expect(try await Self.preparedAfterManyWrites(through: driver) == 0)
@@ -72,7 +72,7 @@
 
         @Test("names stay text, clusters stay apart, and a batch may name a record twice", .live)
         func names() async throws {
-            let store = PostgresStore.postgres(try TestDatabase().address)
+            let store = PostgresStore.postgres(try await TestDatabase().address)
             let (one, other) = (try store.store(for: "one"), try store.store(for: "other"))
             let names: [ChildID] = ["\0", "\u{1}\t", "\"; drop table process_hub_records; --", "$1", "'", "🦀"]
             let records = names.map { Self.state($0, 1) }
@@ -86,12 +86,12 @@
 
         @Test("a page of large states ends early, and old tombstones are deleted", .live)
         func bounds() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             let store = PostgresStore.postgres(database.address)
             _ = try await store.write((0..<4).map { Self.state("s-\($0)", 1, [UInt8](repeating: 1, count: 3 << 20)) })
             #expect(try await store.states(of: "h", after: nil, limit: 100).count == 2)
             _ = try await store.write([Self.state("s-0", 2, []), Self.state("s-1", 2, [])])
-            try database.execute(
+            try await database.execute(
                 "update process_hub_records set removed = now() - interval '32 days' where child = 's-0'")
             _ = try await store.write([Self.state("s-2", 2, [])])
             #expect(try await store.states(of: "h", after: nil, limit: 100).map(\.key.child) == ["s-1", "s-2", "s-3"])
@@ -99,32 +99,32 @@
 
         @Test("nodes that start together create the tables once, and those of a later release are refused", .live)
         func tables() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             try await withThrowingDiscardingTaskGroup { [address = database.address] group in
                 for number in 0..<6 {
                     group.addTask { _ = try await PostgresStore.postgres(address).write([Self.state("\(number)", 1)]) }
                 }
             }
-            #expect(try database.execute("select count(*) from process_hub_records") == "6")
+            #expect(try await database.execute("select count(*) from process_hub_records") == "6")
             let user = "u\(database.name)"
-            try database.execute(
+            try await database.execute(
                 """
                 create role \(user) login password '\(PostgresServer.password)';
                 grant select, insert, update, delete on all tables in schema public to \(user)
                 """)
             let modest = PostgresStore.postgres(database.server.address(of: database.name, user: user))
             #expect(try await modest.write([Self.state("x", 1)]).isEmpty)
-            try database.execute("insert into process_hub_schema values (99)")
+            try await database.execute("insert into process_hub_schema values (99)")
             let text = await failure { try await PostgresStore.postgres(database.address).write([Self.state("y", 1)]) }
             #expect(text.contains("version 99"))
         }
 
         @Test("tables that were dropped are created again", .live)
         func dropped() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             _ = try await PostgresStore.postgres(database.address).write([Self.state("x", 1)])
             let tables = ["records", "owners", "leases", "floors", "schema"].map { "process_hub_\($0)" }
-            try database.execute("drop table \(tables.joined(separator: ", ")) cascade")
+            try await database.execute("drop table \(tables.joined(separator: ", ")) cascade")
             let (store, record) = (PostgresStore.postgres(database.address), Self.state("y", 1))
             _ = try await store.write([record])
             #expect(try await store.states(of: "h", after: nil, limit: 9) == [record])
@@ -132,11 +132,11 @@
 
         @Test("reads wait only a limited time for a lock", .live)
         func lockTimeout() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             let (store, record) = (PostgresStore.postgres(database.address), Self.state("x", 1))
             _ = try await store.write([record])
             // The view shows a read the setting that it runs under.
-            try database.execute(
+            try await database.execute(
                 """
                 alter table process_hub_records rename to kept;
                 create view process_hub_records as
@@ -151,7 +151,7 @@
             "a commit waits for a synchronous standby, whatever the role's setting", .live,
             arguments: [("off", "on"), ("local", "on"), ("remote_apply", "remote_apply")])
         func synchronousCommit(setting: String, used: String) async throws {
-            let address = try TestDatabase().address + "?options=-csynchronous_commit%3D\(setting)"
+            let address = try await TestDatabase().address + "?options=-csynchronous_commit%3D\(setting)"
             let driver = LibpqDriver(address)
             _ = try await PostgresStore(driver).write([Self.state("x", 1)])
             let statement = "select convert_to(current_setting('synchronous_commit'), 'UTF8') from process_hub_begin()"
@@ -161,7 +161,7 @@
         @Test("an isolation level that would break the fence is refused by name", .live)
         func isolation() async throws {
             let options = "?options=-cdefault_transaction_isolation%3Dserializable"
-            let store = PostgresStore.postgres(try TestDatabase().address + options)
+            let store = PostgresStore.postgres(try await TestDatabase().address + options)
             #expect(await failure { try await store.write([Self.state("x", 1)]) }.contains("read committed"))
         }
     }
@@ -224,15 +224,15 @@
             defer { server.end() }
             let store = PostgresStore(LibpqDriver(server.address(), connections: 1, timeLimit: .seconds(3)))
             let record = Self.state("x", 1)
-            try await until { (try? await store.write([record])) != nil }
-            server.send(SIGSTOP)
+            try await eventually { (try? await store.write([record])) != nil }
+            await server.send(SIGSTOP)
             #expect(await failure { try await store.read([record.key]) }.contains("silent for 3.0 seconds"))
             let task = Task { try await store.read([record.key]) }
             task.cancel()
             await #expect(throws: CancellationError.self) { try await task.value }
-            server.send(SIGCONT)
-            try await until { (try? await store.read([record.key])) == [record] }
-            server.send(SIGKILL)
+            await server.send(SIGCONT)
+            try await eventually { (try? await store.read([record.key])) == [record] }
+            await server.send(SIGKILL)
             try await server.start()
             #expect(try await store.read([record.key]) == [record])
         }
@@ -243,7 +243,7 @@
     extension PostgresTests {
         @Test("only one of two leases owns a child until it releases it, and epochs only grow", .live)
         func exclusive() async throws {
-            let address = try TestDatabase().address
+            let address = try await TestDatabase().address
             let (a, b) = (try await Self.lease("a", at: address), try await Self.lease("b", at: address))
             #expect(try await a.claim(Self.claims(300, 10)).allSatisfy { $0 == .granted })
             #expect(try await a.claim(Self.claims(1, 10)) == [.granted])
@@ -265,7 +265,7 @@
 
         @Test("a lease expires by the database's clock, and who waits for its children hears of it", .live)
         func expiry() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             let (a, b) = (
                 try await Self.lease("a", at: database.address), try await Self.lease("b", at: database.address)
             )
@@ -282,7 +282,7 @@
                 patience.cancel()
             }
             #expect(try await b.claim(Self.claims(1, 20)) != [.granted])
-            try database.execute("update process_hub_leases set expires = now() where node = 'a'")
+            try await database.execute("update process_hub_leases set expires = now() where node = 'a'")
             #expect(await heard.first { _ in true } == .released(["c-0"]))
             #expect(try await a.renew() == nil)
             #expect(try await b.claim(Self.claims(1, 20)) == [.granted])
@@ -291,10 +291,10 @@
         @Test(
             "a lease that an operator deletes is not renewed, and frees nothing while its node may still serve", .live)
         func revoked() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             let a = try await Self.lease("a", at: database.address)
             #expect(try await a.claim(Self.claims(1, 10)) == [.granted])
-            try database.execute("delete from process_hub_leases")
+            try await database.execute("delete from process_hub_leases")
             #expect(try await Self.lease("b", at: database.address).claim(Self.claims(1, 20)) != [.granted])
             #expect(try await a.renew() == nil)
             #expect(try await Self.lease("a", at: database.address).claim(Self.claims(1, 10)) == [.granted])
@@ -302,7 +302,7 @@
 
         @Test("a state is either read by the next owner or refused, however the write races the grant", .live)
         func fence() async throws {
-            let address = try TestDatabase().address
+            let address = try await TestDatabase().address
             let (writer, reader) = (PostgresStore.postgres(address), PostgresStore.postgres(address))
             let lease = try await Self.lease("a", at: address)
             for round in UInt64(1)...150 {
@@ -318,7 +318,7 @@
 
         @Test("synchronous processes keep every reply across the crash of all nodes", .live)
         func cluster() async throws {
-            let address = try TestDatabase().address
+            let address = try await TestDatabase().address
             try await withTestCluster(nodes: 2) {
                 $0.processes = [Tally.self]
                 $0.store = .postgres(address)
@@ -327,7 +327,9 @@
                 let ids: [ChildID] = ["a'b", "\"; --", "🦀"]
                 for id in ids { #expect(try await cluster.hub.start(Tally.self, id: id).add() == 1) }
                 try await cluster.restartAll(crashing: true)
-                for id in ids { try await until { (try? await cluster.hub.process(id, as: Tally.self).count) == 1 } }
+                for id in ids {
+                    try await eventually { (try? await cluster.hub.process(id, as: Tally.self).count) == 1 }
+                }
             }
         }
     }

@@ -30,7 +30,7 @@
     extension PostgresTests {
         @Test("a new field is filled in beside the old one, and a strange state costs only its own entity", .live)
         func backfill() async throws {
-            let database = try TestDatabase()
+            let database = try await TestDatabase()
             try await withTestCluster(nodes: 1) { [address = database.address] in
                 ($0.processes, $0.store) = ([OldParcel.self], .postgres(address))
             } body: { cluster in
@@ -38,7 +38,7 @@
                     try await cluster.hub[OldParcel.self, key].put(Parcel(city: "Oslo", stops: stops))
                 }
                 try await cluster.restartAll()
-                try database.execute(
+                try await database.execute(
                     "update process_hub_records set value = 'x' where (part, child) = ('state', 'Parcel:c')")
                 try await cluster.deploy { [address = database.address] in
                     ($0.processes, $0.store) = ([NewParcel.self], .postgres(address))
@@ -46,23 +46,23 @@
                 let query = cluster.hub.query(NewParcel.self).where(\.stops, contains: 1)
                 #expect(await failure { try await query.keys() }.contains("Parcel:c cannot be read"))
                 let filled = "select key from process_hub_entities where fields ? 'stops' order by key"
-                try await until { try database.execute(filled) == "a\nb" }
+                try await eventually { try await database.execute(filled) == "a\nb" }
                 let page = try await query.allowingGaps().states()
                 #expect(page.items.map(\.key) == ["a", "b", "long"] && page.unreadable == 1)
                 #expect(try await cluster.hub.allChildren().isEmpty)
                 let oslo = "select count(*) from process_hub_entries where position('sOslo!' in entry) > 0"
-                #expect(try database.execute(oslo) == "3")
+                #expect(try await database.execute(oslo) == "3")
             }
         }
 
         @Test("a missing or invalid index is built, and a role that may not do so is told the statement", .live)
         func indexes() async throws {
             let (database, valid) = (
-                try TestDatabase(), "select count(*) from pg_index where indisvalid and indexrelid"
+                try await TestDatabase(), "select count(*) from pg_index where indisvalid and indexrelid"
             )
             let (owner, user) = (PostgresStore.postgres(database.address), "u\(database.name)")
             _ = try await owner.write([Self.state("x", 1)])
-            try database.execute(
+            try await database.execute(
                 """
                 create role \(user) login password '\(PostgresServer.password)';
                 grant select, insert, update, delete on all tables in schema public to \(user)
@@ -72,10 +72,10 @@
             #expect(advice.contains("run: create index concurrently if not exists process_hub_records_layouts on"))
             let layouts = "= to_regclass('process_hub_records_layouts')"
             for damage in ["select", "update pg_index set indisvalid = false where indexrelid \(layouts)"] {
-                try database.execute(damage)
-                #expect(try database.execute("\(valid) \(layouts)") == "0")
+                try await database.execute(damage)
+                #expect(try await database.execute("\(valid) \(layouts)") == "0")
                 #expect(try await owner.keepIndexes { _ in } == nil)
-                #expect(try database.execute("\(valid) \(layouts)") == "1")
+                #expect(try await database.execute("\(valid) \(layouts)") == "1")
             }
             #expect(try await modest.keepIndexes { _ in } == nil)
         }

@@ -107,7 +107,7 @@ struct StrandingTests {
             } body: { cluster in
                 for id in ids { _ = try await cluster.hub.start(Tally.self, id: id).add() }
                 // A node that was slow to get its lease has been left out so far.
-                try await until { hosts(in: cluster) == owners }
+                try await eventually { hosts(in: cluster) == owners }
                 try #require(owners.contains("a"))
                 try await body(cluster, cuts)
             }
@@ -117,7 +117,7 @@ struct StrandingTests {
     private func expectCounts(in cluster: TestCluster) async throws {
         for id in ids {
             var count: Int?
-            try await until {
+            try await eventually {
                 count = try? await cluster.hub.process(id, as: Tally.self).count
                 return count != nil
             }
@@ -134,12 +134,12 @@ struct StrandingTests {
         try await run(engine, store: store) { cluster, cuts in
             if store == .shared { try await cluster.setStore(.unavailable, on: "a") }
             cuts.nodes.withLock { $0 = ["a"] }
-            try await until { hosts(in: cluster).allSatisfy { $0 == "b" || $0 == "c" } }
+            try await eventually { hosts(in: cluster).allSatisfy { $0 == "b" || $0 == "c" } }
             try await expectCounts(in: cluster)
             for number in 0..<6 { #expect(try await cluster.hub.start(Tally.self, id: "new-\(number)").add() == 1) }
             cuts.nodes.withLock { $0 = [] }
             if store == .shared { try await cluster.setStore(.working) }
-            try await until { hosts(in: cluster) == owners }
+            try await eventually { hosts(in: cluster) == owners }
             try await expectCounts(in: cluster)
         }
     }
@@ -164,7 +164,7 @@ struct StrandingTests {
             try await expectCounts(in: cluster)
             #expect(!hosts(in: cluster).contains("a"))
             try await cluster.heal()
-            try await until { hosts(in: cluster) == owners }
+            try await eventually { hosts(in: cluster) == owners }
             try await expectCounts(in: cluster)
         }
     }

@@ -64,7 +64,9 @@
         }
 
         private func untilOneWaits() async throws {
-            try await until { try database.execute("select count(*) from pg_locks where not granted") == "1" }
+            try await eventually {
+                try await database.execute("select count(*) from pg_locks where not granted") == "1"
+            }
         }
 
         @Test(
@@ -123,9 +125,9 @@
             "the functions of 1.0.0 are revised under a write in flight, by a role that may, and keep their version",
             .live)
         func revision() async throws {
-            try database.execute(Schema.upgrade)
+            try await database.execute(Schema.upgrade)
             let user = "u\(database.name)"
-            try database.execute(
+            try await database.execute(
                 """
                 create role \(user) login password '\(PostgresServer.password)';
                 grant select, insert, update, delete on all tables in schema public to \(user)
@@ -135,11 +137,11 @@
             try await a.claim("x", 1)
             #expect(try await a.store.delete([record]))
             #expect(try await a.store.write([record], reading: [record.key]).found.isEmpty)
-            #expect(try database.execute(versions) == "1|1")
+            #expect(try await database.execute(versions) == "1|1")
             try await a.run("begin")
             #expect(try await a.store.write([record]).isEmpty)
             let b = try await Session("b", at: database.address)
-            #expect(try database.execute(versions) == "-1|1")
+            #expect(try await database.execute(versions) == "-1|1")
             async let granted: Void = b.claim("x", 2, after: 1)
             try await untilOneWaits()
             try await a.run("commit")
@@ -213,9 +215,11 @@
         func fenceIsRenewed() async throws {
             let store = PostgresStore.postgres(database.address)
             _ = try await store.write([fence(1)])
-            try database.execute("update process_hub_records set removed = now() - interval '23 hours'")
+            try await database.execute("update process_hub_records set removed = now() - interval '23 hours'")
             _ = try await store.write([fence(2)])
-            #expect(try database.execute("select removed > now() - interval '1 hour' from process_hub_records") == "t")
+            #expect(
+                try await database.execute("select removed > now() - interval '1 hour' from process_hub_records") == "t"
+            )
         }
 
         @Test("a hub answers calls from a state that came with its fence, and none once a successor has fenced", .live)
@@ -230,7 +234,7 @@
                     let tally = try hub.process("x", as: Tally.self, orStart: .init(), idle: .seconds(60))
                     #expect(try await withCallDeadline(.seconds(60)) { try await tally.add() } == count)
                     guard count == 2 else { return }
-                    try database.execute(
+                    try await database.execute(
                         "update process_hub_records set version = set_byte(version, 0, 127) where (part, child) = ('hub', 'x')"
                     )
                     await #expect(throws: HubError.self) {
@@ -253,7 +257,7 @@
                 var all: [Tally] = []
                 for number in 0..<12 { all.append(try await cluster.hub.start(Tally.self, id: "t-\(number)")) }
                 // The timeout comes with the third state of a statement, however busy the machine is.
-                try database.execute(
+                try await database.execute(
                     """
                     create function slow() returns trigger language plpgsql as $$ begin
                         perform pg_sleep(0.02);
@@ -268,7 +272,7 @@
                 await withDiscardingTaskGroup { group in
                     for tally in all { group.addTask { _ = try? await tally.add() } }
                 }
-                for tally in all { try await until { (try? await tally.count) == 1 } }
+                for tally in all { try await eventually { (try? await tally.count) == 1 } }
             }
         }
     }

@@ -27,7 +27,7 @@
         let database: TestDatabase
         let record = PostgresTests.state("x", 1)
 
-        init() throws { database = try TestDatabase() }
+        init() async throws { database = try await TestDatabase() }
 
         func address(_ route: Route) async throws -> String {
             let port = route == .pooled ? try await database.server.startPooler() : nil
@@ -36,9 +36,9 @@
 
         /// Counts this database's backends that wait for `event`, and evaluates `action` for each.
         @discardableResult
-        func backends(in event: String, _ action: String = "pid") throws -> Int? {
+        func backends(in event: String, _ action: String = "pid") async throws -> Int? {
             let rows = "pg_stat_activity where datname = '\(database.name)' and wait_event = '\(event)'"
-            return Int(try database.server.execute("select count(\(action)) from \(rows)"))
+            return Int(try await database.server.execute("select count(\(action)) from \(rows)"))
         }
     }
 
@@ -46,16 +46,16 @@
 
     extension TroubleTests {
         /// The address for a role that, unlike a superuser, is subject to the database's limit.
-        func limitedAddress() throws -> String {
+        func limitedAddress() async throws -> String {
             let name = database.name
-            try database.execute(
+            try await database.execute(
                 "create role \(name) login password '\(PostgresServer.password)'; alter database \(name) owner to \(name)"
             )
             return database.server.address(of: name, user: name)
         }
 
-        func allow(connections: Int) throws {
-            try database.server.execute("alter database \(database.name) connection limit \(connections)")
+        func allow(connections: Int) async throws {
+            try await database.server.execute("alter database \(database.name) connection limit \(connections)")
         }
 
         /// The backends that answer a burst of statements.
@@ -70,36 +70,36 @@
 
         @Test("statements share the connections that a full server has allowed, and get more when it has room", .live)
         func full() async throws {
-            let driver = LibpqDriver(try limitedAddress())
-            try allow(connections: 0)
+            let driver = LibpqDriver(try await limitedAddress())
+            try await allow(connections: 0)
             #expect(await failure { try await burst(driver) }.contains("too many connections"))
-            try allow(connections: 2)
-            try await until { (try? await driver.rows(of: Self.backend, [])) != nil }
-            try await until { try await burst(driver).count == 2 }
-            try allow(connections: -1)
-            try await until { try await burst(driver).count == 4 }
+            try await allow(connections: 2)
+            try await eventually { (try? await driver.rows(of: Self.backend, [])) != nil }
+            try await eventually { try await burst(driver).count == 2 }
+            try await allow(connections: -1)
+            try await eventually { try await burst(driver).count == 4 }
         }
 
         @Test("on a full server, a cancelled statement costs no connection, and a closed connection only itself", .live)
         func scarce() async throws {
-            let driver = LibpqDriver(try limitedAddress(), connections: 2)
-            try await until { try await burst(driver).count == 2 }
-            try allow(connections: 0)
+            let driver = LibpqDriver(try await limitedAddress(), connections: 2)
+            try await eventually { try await burst(driver).count == 2 }
+            try await allow(connections: 0)
             let task = Task { try await driver.rows(of: "\(Self.backend) from pg_sleep(600)", []) }
-            try await until { try backends(in: "PgSleep") == 1 }
+            try await eventually { try await backends(in: "PgSleep") == 1 }
             task.cancel()
-            try await until { try await burst(driver).count == 2 }
-            try database.server.execute(
+            try await eventually { try await burst(driver).count == 2 }
+            try await database.server.execute(
                 "select pg_terminate_backend(min(pid)) from pg_stat_activity where usename = '\(database.name)'")
-            try await until { try await burst(driver).count == 1 }
+            try await eventually { try await burst(driver).count == 1 }
         }
 
         @Test("every call succeeds on a node that gets no more connections", .live)
         func calls() async throws {
-            let address = try limitedAddress()
+            let address = try await limitedAddress()
             let (store, authority) = (LibpqDriver(address), LibpqDriver(address))
             for driver in [store, authority] { _ = try await driver.rows(of: Self.backend, []) }
-            try allow(connections: 2)
+            try await allow(connections: 2)
             for driver in [store, authority] { _ = try? await burst(driver) }
             try await withTestCluster(nodes: 1) {
                 $0.processes = [Tally.self]
@@ -127,14 +127,14 @@
                     return try await request.rows { pool.add(request) }
                 }
             }
-            let address = try ConnectionString(limitedAddress())
+            let address = try await ConnectionString(limitedAddress())
             let driver = Driver(pool: ConnectionPool(address, size: 2, timeLimit: .seconds(30), idleSeconds: 0.05))
-            try await until { try await burst(driver).count == 2 }
-            try allow(connections: 0)
-            try await until { try backends(in: "ClientRead") == 1 }
+            try await eventually { try await burst(driver).count == 2 }
+            try await allow(connections: 0)
+            try await eventually { try await backends(in: "ClientRead") == 1 }
             #expect(try await burst(driver).count == 1)
             driver.pool.close()
-            try await until { try backends(in: "ClientRead") == 0 }
+            try await eventually { try await backends(in: "ClientRead") == 0 }
         }
     }
 
@@ -142,22 +142,27 @@
 
     extension TroubleTests {
         func withoutStandby(_ body: () async throws -> Void) async throws {
-            func name(_ standby: String) throws {
-                try database.execute("alter system set synchronous_standby_names = '\(standby)'")
-                try database.execute("select pg_reload_conf()")
+            func name(_ standby: String) async throws {
+                try await database.execute("alter system set synchronous_standby_names = '\(standby)'")
+                try await database.execute("select pg_reload_conf()")
             }
-            try name("away")
-            defer { try? name("") }
-            try await until { try database.execute("show synchronous_standby_names") == "away" }
+            try await name("away")
+            try await eventually { try await database.execute("show synchronous_standby_names") == "away" }
             // Commits wait once the checkpointer has read the setting, which it does between two checkpoints.
-            try database.execute("checkpoint; checkpoint")
-            try await body()
+            try await database.execute("checkpoint; checkpoint")
+            do {
+                try await body()
+            } catch {
+                try await name("")
+                throw error
+            }
+            try await name("")
         }
 
         /// Runs `body` while an operator cancels each wait for the standby.
         func cancellingWaits(_ body: () async throws -> Void) async throws {
             try await withoutStandby {
-                async let _: Void = until { try backends(in: "SyncRep", "pg_cancel_backend(pid)") == nil }
+                async let _: Void = eventually { try await backends(in: "SyncRep", "pg_cancel_backend(pid)") == nil }
                 try await body()
             }
         }
@@ -169,9 +174,9 @@
             try await withoutStandby {
                 for _ in 0..<5 {
                     let task = Task { try await authority.lease(for: "h", in: "", to: "b") }
-                    try await until { try backends(in: "SyncRep") == 1 }
+                    try await eventually { try await backends(in: "SyncRep") == 1 }
                     task.cancel()
-                    try await until { try backends(in: "SyncRep") == 0 }
+                    try await eventually { try await backends(in: "SyncRep") == 0 }
                 }
             }
             _ = try await lease.renew()
@@ -185,8 +190,8 @@
             let statement = """
                 do $$ begin perform pg_sleep(600); exception when query_canceled then perform pg_sleep(600); end $$
                 """
-            try await until { await failure { try await driver.rows(of: statement, []) }.contains("silent") }
-            try await until { try backends(in: "PgSleep") == 0 }
+            try await eventually { await failure { try await driver.rows(of: statement, []) }.contains("silent") }
+            try await eventually { try await backends(in: "PgSleep") == 0 }
         }
 
         @Test("a statement that is given up leads to a new connection, which finds a new primary", .live)
@@ -194,7 +199,7 @@
             let driver = LibpqDriver(database.address, connections: 1)
             let first = try await driver.rows(of: Self.backend, [])
             let task = Task { try await driver.rows(of: "\(Self.backend) from pg_sleep(600)", []) }
-            try await until { try backends(in: "PgSleep") == 1 }
+            try await eventually { try await backends(in: "PgSleep") == 1 }
             task.cancel()
             #expect(try await driver.rows(of: Self.backend, []) != first)
         }
@@ -203,7 +208,7 @@
             "a commit that the standby has not confirmed fails, also when repeated or when warnings are off", .live,
             arguments: Route.all)
         func unconfirmed(route: Route) async throws {
-            try database.execute("alter database \(database.name) set client_min_messages = error")
+            try await database.execute("alter database \(database.name) set client_min_messages = error")
             let address = try await address(route)
             let (store, lease) = (PostgresStore.postgres(address), try await PostgresTests.lease("a", at: address))
             let claims = PostgresTests.claims(1, 10)
@@ -237,7 +242,7 @@
                     let error = await #expect(throws: HubError.self) { try await tally.add() }
                     #expect(error?.outcome == .unknown)
                 }
-                try await until { (try? await tally.count) == 2 }
+                try await eventually { (try? await tally.count) == 2 }
             }
         }
     }
@@ -246,7 +251,7 @@
 
     extension TroubleTests {
         /// Starts a PgBouncer whose buffer lets it fill TLS records of 16 KiB. The server's own have 8.
-        func startProxy(on port: Int) throws -> Process {
+        func startProxy(on port: Int) async throws -> RunningProgram {
             let folder = database.server.folder.path
             let settings = """
                 [databases]
@@ -265,7 +270,7 @@
                 """
             try settings.write(toFile: "\(folder)/proxy.ini", atomically: false, encoding: .utf8)
             let arguments = ["-q"] + (getuid() == 0 ? ["-u", "nobody"] : []) + ["\(folder)/proxy.ini"]
-            return try Process.run(URL(filePath: try #require(PostgresServer.pooler)), arguments: arguments)
+            return try await RunningProgram([try #require(PostgresServer.pooler)] + arguments)
         }
 
         @Test(
@@ -273,13 +278,10 @@
             .needs(.pgbouncer))
         func largeRecords() async throws {
             let port = Int(try EtcdServer.freePorts(1)[0])
-            let proxy = try startProxy(on: port)
-            defer {
-                kill(proxy.processIdentifier, SIGKILL)
-                proxy.waitUntilExit()
-            }
+            let proxy = try await startProxy(on: port)
+            defer { proxy.destroy() }
             let driver = LibpqDriver(database.server.address(of: database.name, port: port) + "?sslmode=require")
-            try await until { (try? await driver.rows(of: Self.backend, [])) != nil }
+            try await eventually { (try? await driver.rows(of: Self.backend, [])) != nil }
             // Part of a row is in libpq's buffer when the last record comes, so that does not fit.
             let statement = "select convert_to(repeat('x', $1::int), 'UTF8') from generate_series(1, $2)"
             for bytes in stride(from: Int64(4_000), to: 8_000, by: 100) {

@@ -26,26 +26,18 @@ struct TestDatabase {
     let server: PostgresServer
     let name = "d\(UInt64.random(in: 0 ... .max))"
 
-    init(_ options: String = "") throws {
+    init(_ options: String = "") async throws {
         server = try #require(WithPostgres.server)
-        try server.execute("create database \(name) \(options)")
+        try await server.execute("create database \(name) \(options)")
     }
 
     var address: String { server.address(of: name) }
 
     @discardableResult
-    func execute(_ sql: String) throws -> String { try server.execute(sql, in: name) }
+    func execute(_ sql: String) async throws -> String { try await server.execute(sql, in: name) }
 }
 
 func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 7))) }
-
-func until(sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool) async throws {
-    let end = ContinuousClock.now + .seconds(60)
-    while try await !condition() {
-        try #require(ContinuousClock.now < end, "the condition never held", sourceLocation: sourceLocation)
-        try await Task.sleep(for: .milliseconds(50))
-    }
-}
 
 /// The text of the error that `body` throws.
 func failure(_ body: () async throws -> Any) async -> String {

@@ -9,37 +9,19 @@ internal import Testing
 @Suite("A store and its process", .live, .timeLimit(.minutes(15)))
 struct StoreProcessTests {
     private let folder = TestFolder()
-    /// What the process says goes to a file, so that no thread has to wait for it.
-    private let output = TestFolder()
 
-    private func start(_ role: String) throws -> Process {
-        try output.hold(only: "said", [])
-        let process = Process()
-        process.executableURL = BuiltProgram.url(of: "store-program")
-        process.arguments = [folder.path, role]
-        process.standardOutput = try FileHandle(forWritingTo: URL(filePath: "\(output.path)/said"))
-        try process.run()
-        return process
-    }
-
-    private var said: String { get throws { String(decoding: try output.bytes(of: "said"), as: UTF8.self) } }
-
-    private func wait(until isSo: () throws -> Bool) async throws {
-        while try !isSo() { try await Task.sleep(for: .milliseconds(5)) }
-    }
-
-    private func end(_ process: Process) async throws {
-        kill(process.processIdentifier, SIGKILL)
-        try await wait { !process.isRunning }
+    private func start(_ role: String) async throws -> RunningProgram {
+        try await RunningProgram([BuiltProgram.url(of: "store-program").path, folder.path, role], printing: .apart)
     }
 
     @Test("every completed write survives when the process is killed")
     func killed() async throws {
         for run in 1...2 as ClosedRange<UInt8> {
-            let process = try start("\(run)")
-            try await wait { try output.bytes(of: "said").count > 1_000 * Int(run) || !process.isRunning }
-            try await end(process)
-            try expect(said, in: run)
+            let process = try await start("\(run)")
+            try await eventually { process.output.utf8.count > 1_000 * Int(run) || !process.isRunning }
+            process.send(SIGKILL)
+            try await process.end()
+            try expect(process.output, in: run)
         }
     }
 
@@ -63,17 +45,17 @@ struct StoreProcessTests {
 
     @Test("a second process is told which process has locked the directory")
     func inUse() async throws {
-        let process = try start("1")
-        try await wait { try !said.isEmpty || !process.isRunning }
+        let process = try await start("1")
+        try await eventually { !process.output.isEmpty || !process.isRunning }
         let fault = #expect(throws: DirectoryStoreError.self) { try RecordFiles(path: folder.path) }
-        #expect(fault?.description == "\(folder.path): is in use by process \(process.processIdentifier)")
-        try await end(process)
+        #expect(fault?.description == "\(folder.path): is in use by process \(process.pid)")
+        process.destroy()
     }
 
     @Test("a full disk is reported to each writer and loses nothing, and writes resume when there is room")
     func full() async throws {
-        let process = try start("fill")
-        try await wait { !process.isRunning }
-        #expect(try said == "20 80 true\n")
+        let process = try await start("fill")
+        try await process.end()
+        #expect(process.output == "20 80 true\n")
     }
 }

@@ -5,6 +5,7 @@ internal import HubWire
 internal import NIOCore
 internal import NIOPosix
 internal import Synchronization
+internal import TestSupport
 
 /// A TCP client that knows nothing of the protocol and says what a test lets it say.
 final class RawClient: ChannelInboundHandler, Sendable {

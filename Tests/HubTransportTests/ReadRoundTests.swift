@@ -39,8 +39,8 @@ struct ReadRoundTests {
         let seen = Mutex<Int?>(nil)
         ReadRound.after(on: near) { seen.withLock { $0 = a.recorder.now.frameCount } }
         for _ in 0..<threads { hold.signal() }
-        let count = try await eventually("the round ends") { seen.withLock { $0 } }
-        #expect(count == 50)
+        try await eventually("the round ends") { seen.withLock { $0 } != nil }
+        #expect(seen.withLock { $0 } == 50)
         await a.stop()
         await b.stop()
         try await near.shutdownGracefully()

@@ -4,6 +4,7 @@ internal import HubCore
 internal import HubTransport
 internal import HubWire
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 
 /// A receiver that keeps what it is told.
@@ -103,37 +104,17 @@ struct TestNode: Sendable {
     }
 
     /// The connection to a peer, once there is one.
-    func connection(to peer: NodeName, within time: Duration = .seconds(120)) async throws -> PeerConnection {
+    func connection(to peer: NodeName) async throws -> PeerConnection {
         // The switchboard has a connection a moment before it tells its client.
-        try await eventually("\(name) has no connection to \(peer)", within: time) {
-            switchboard.connection(to: peer).flatMap { recorder.now.ups.contains($0) ? $0 : nil }
+        var found: PeerConnection?
+        try await eventually("\(name) has a connection to \(peer)") {
+            found = switchboard.connection(to: peer)
+            return found.map(recorder.now.ups.contains) == true
         }
+        return try #require(found)
     }
 
     func stop() async { await switchboard.shutdown() }
-}
-
-struct NeverHappened: Error, CustomStringConvertible {
-    let description: String
-}
-
-/// What `condition` gives as soon as it gives something.
-func eventually<T>(
-    _ what: @autoclosure () -> String, within time: Duration = .seconds(120), _ condition: () throws -> T?
-) async throws -> T {
-    let deadline = ContinuousClock.now.advanced(by: time)
-    while true {
-        if let value = try condition() { return value }
-        guard ContinuousClock.now < deadline else { throw NeverHappened(description: what()) }
-        try await Task.sleep(for: .milliseconds(2))
-    }
-}
-
-/// Waits until `condition` holds.
-func eventually(
-    _ what: @autoclosure () -> String, within time: Duration = .seconds(120), _ condition: () -> Bool
-) async throws {
-    let _: Bool = try await eventually(what(), within: time) { condition() ? true : nil }
 }
 
 extension PeerConnection {

@@ -34,9 +34,9 @@ struct ReleaseCheckTests {
     func tooOld(dials: Bool) async throws {
         let talker = Recorder { _, _, _, connection in connection.send(.calls, .call, [7]) }
         let (node, peer) = try await pair(dials: dials, peer: talker, patience: .seconds(1))
-        let event: TransportEvent = try await eventually("the peer is refused") {
-            node.recorder.now.events.first { $0.loss == .unsupportedRelease }
-        }
+        func refusal() -> TransportEvent? { node.recorder.now.events.first { $0.loss == .unsupportedRelease } }
+        try await eventually("the peer is refused") { refusal() != nil }
+        let event = try #require(refusal())
         #expect(event.description.contains("node old") && event.description.contains("upgrade it to 1.0 or 1.1 first"))
         let record = node.recorder.now
         #expect(record.ups.isEmpty && record.downs.isEmpty && record.frameCount == 0)

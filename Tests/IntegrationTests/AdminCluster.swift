@@ -7,6 +7,7 @@ import HubAdmin
 import Logging
 import NIOHTTP1
 import ProcessHub
+import TestSupport
 import Testing
 
 @testable import phub
@@ -38,8 +39,8 @@ struct AdminCluster: Sendable {
                 group.addTask { try await node.run() }
                 seeds.append(try await node.whenListening())
             }
-            try await until("the nodes meet") { [hubs] in hubs.allSatisfy { $0.members.count == names.count } }
-            try await until("the API listens") { !AdminAddress.all(in: town.directory).isEmpty }
+            try await eventually("the nodes meet") { [hubs] in hubs.allSatisfy { $0.members.count == names.count } }
+            try await eventually("the API listens") { !AdminAddress.all(in: town.directory).isEmpty }
             let client = try AdminOptions.parse(["--status", town.directory.path]).client()
             try await body(AdminCluster(hubs: hubs, directory: town.directory, client: client))
         }
@@ -69,11 +70,11 @@ struct AdminCluster: Sendable {
 func ask<Answer>(
     until isWanted: (Answer) -> Bool, _ question: () async throws -> Answer
 ) async throws -> Answer {
-    let end = ContinuousClock.now + .seconds(120)
-    while true {
-        let answer = try await question()
-        if isWanted(answer) { return answer }
-        guard ContinuousClock.now < end else { throw TimedOut(description: "the last answer was \(answer)") }
-        try await Task.sleep(for: .milliseconds(50))
+    var answer = try await question()
+    if isWanted(answer) { return answer }
+    try await eventually("another answer than \(answer)") {
+        answer = try await question()
+        return isWanted(answer)
     }
+    return answer
 }

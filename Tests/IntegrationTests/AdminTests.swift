@@ -29,7 +29,7 @@ struct AdminTests {
         _ = try Hub("demo", on: node) { $0.processes = DemoKinds.all }
         try node.serveAdmin(AdminConfiguration(directory: directory) { "up 1\n" })
         try await node.run {
-            try await until("the API listens") { !AdminAddress.all(in: directory).isEmpty }
+            try await eventually("the API listens") { !AdminAddress.all(in: directory).isEmpty }
             let options = try AdminOptions.parse(["--status", directory.path])
             try await body(options.client(access: access))
         }
@@ -120,8 +120,8 @@ struct AdminTests {
     @Test("phub starts, calls, finds and stops the ids . and .., and refuses an empty one")
     func dotsInCommands() async throws {
         let town = Town()
-        let node = try RunningNode("a", in: town)
-        try await until("the API listens") { !AdminAddress.all(in: town.directory).isEmpty }
+        let node = try await RunningNode("a", in: town)
+        try await eventually("the API listens") { !AdminAddress.all(in: town.directory).isEmpty }
         let place = ["--status", town.directory.path]
         for id in [".", ".."] {
             for command in [["start", "counter", id], ["call", id, "increment", "1"], ["lookup", id], ["stop", id]] {
@@ -269,7 +269,7 @@ struct AdminTests {
         let node = Node(name: "without-file", cluster: "admin")
         try node.serveAdmin(AdminConfiguration(directory: directory))
         try await node.run {
-            try await until("the API listens") { !AdminAddress.all(in: directory).isEmpty }
+            try await eventually("the API listens") { !AdminAddress.all(in: directory).isEmpty }
             let shown = try await Program.run(["nodes", "--status", directory.path])
             #expect(shown.status == 0 && shown.output.contains("without-file"))
             // A failed query is not an error, or it would end --watch.
@@ -306,7 +306,7 @@ struct AdminTests {
                 channels.append(try await bootstrap.connect(host: client.target.host, port: client.target.port).get())
             }
             #expect(try await send(client.target, .GET, "/live").0 == 200)
-            try await until("one of them is closed") { [channels] in channels.contains { !$0.isActive } }
+            try await eventually("one of them is closed") { [channels] in channels.contains { !$0.isActive } }
         }
     }
 

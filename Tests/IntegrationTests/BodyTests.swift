@@ -14,7 +14,7 @@ struct BodyTests {
         arguments: [SIGTERM, SIGINT], ["sleeps", "calls"])
     func signals(signal: Int32, role: String) async throws {
         let end = try await run(role, signal)
-        #expect(end.status == 0 && end.reason == .exit, "\(end.output)")
+        #expect(end.status == 0 && !end.isSignaled, "\(end.output)")
         #expect(end.output.contains("returned"))
         #expect(!end.output.contains("warning") && !end.output.contains("error"), "\(end.output)")
     }
@@ -27,26 +27,14 @@ struct BodyTests {
 
     private func run(
         _ role: String, _ signal: Int32?
-    ) async throws -> (status: Int32, reason: Process.TerminationReason, output: String) {
-        let process = Process()
-        let file = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-        try Data().write(to: file)
-        defer {
-            if process.isRunning { kill(process.processIdentifier, SIGKILL) }
-            try? FileManager.default.removeItem(at: file)
-        }
-        func output() -> String { (try? String(contentsOf: file, encoding: .utf8)) ?? "" }
-        process.executableURL = Self.program
-        process.arguments = [role]
-        process.environment = ProcessInfo.processInfo.environment.merging(["SWIFT_BACKTRACE": "enable=no"]) { $1 }
-        let handle = try FileHandle(forWritingTo: file)
-        (process.standardOutput, process.standardError) = (handle, handle)
-        try process.run()
+    ) async throws -> (status: Int32, isSignaled: Bool, output: String) {
+        let program = try await RunningProgram(
+            [Self.program.path, role], environment: ["SWIFT_BACKTRACE": "enable=no"])
         if let signal {
-            try await until("it is ready: \(output())") { output().contains("ready") }
-            kill(process.processIdentifier, signal)
+            try await eventually("it is ready: \(program.output)") { program.output.contains("ready") }
+            program.send(signal)
         }
-        try await until("its end: \(output())") { !process.isRunning }
-        return (process.terminationStatus, process.terminationReason, output())
+        let end = try await program.end()
+        return (end.status, end.isSignaled, program.output)
     }
 }

@@ -33,7 +33,7 @@ struct CertificatesTests {
         try await a.run {
             let seed = try await a.whenListening()
             let b = Node(name: "b.example_1", discovery: .seeds([seed]), cluster: "certificates", tls: tls)
-            try await b.run { try await until("both are members") { a.members.count == 2 } }
+            try await b.run { try await eventually("both are members") { a.members.count == 2 } }
         }
     }
 
@@ -136,7 +136,7 @@ struct CertificatesTests {
         let node = Node(name: "a", cluster: "certificates")
         try node.serveAdmin(AdminConfiguration(tls: tls(of: "a"), directory: status))
         try await node.run {
-            try await until("the API listens") { !AdminAddress.all(in: status).isEmpty }
+            try await eventually("the API listens") { !AdminAddress.all(in: status).isEmpty }
             var target = try AdminOptions.parse(["--status", status.path]).client().target
             func answers() async -> Bool {
                 await (try? AdminClient(target: target).ask(.GET, ["v1", "nodes"])) != nil

@@ -75,8 +75,8 @@ struct CommandLineTests {
     @Test("a partition strategy from the command line is in force")
     func partition() async throws {
         let town = Town()
-        let node = try RunningNode("a", in: town, ["--partition", "static:2"])
-        let b = try RunningNode("b", in: town, seeds: [try await node.address()], ["--partition", "static:2"])
+        let node = try await RunningNode("a", in: town, ["--partition", "static:2"])
+        let b = try await RunningNode("b", in: town, seeds: [try await node.address()], ["--partition", "static:2"])
         try await town.agrees(on: "a", "b")
         #expect(try await Program.run(["start", "slow", "s", "--status", town.directory.path]).status == 0)
         b.send(SIGKILL)
@@ -104,9 +104,9 @@ struct CommandLineTests {
     @Test("a cluster port given as --url, and an admin port given as --seed, are explained once")
     func wrongPorts() async throws {
         let (town, other) = (Town(), Town())
-        let a = try RunningNode("a", in: town)
+        let a = try await RunningNode("a", in: town)
         let address = try await a.address()
-        try await until("the API listens") { !AdminAddress.all(in: town.directory).isEmpty }
+        try await eventually("the API listens") { !AdminAddress.all(in: town.directory).isEmpty }
         let api = try #require(AdminAddress.all(in: town.directory).first)
         let flags = [
             "ps", "--url", "http://\(address)", "--token-file", AdminToken.path(in: town.directory), "--status",
@@ -115,8 +115,8 @@ struct CommandLineTests {
         for _ in 0..<2 {
             #expect(try await Program.run(flags + [other.directory.path]).output.contains("cluster port"))
         }
-        let b = try RunningNode("b", in: other, seeds: ["127.0.0.1:\(api.port)"])
-        try await until("b explains it") { b.log.contains("admin port") && b.text.contains("serving") }
+        let b = try await RunningNode("b", in: other, seeds: ["127.0.0.1:\(api.port)"])
+        try await eventually("b explains it") { b.log.contains("admin port") && b.text.contains("serving") }
         #expect(b.log.ranges(of: "admin port").count == 1 && a.log.ranges(of: "an HTTP client").count == 1)
         #expect(!(a.log + b.log).contains("invalid frame"))
         let nodes = try await Program.run(["nodes", "--cluster", "zz", "--status", town.directory.path]).output

@@ -29,7 +29,7 @@ struct DashboardTests {
             try node.serveAdmin(AdminConfiguration(directory: directory) { metrics.text() })
             try await node.run {
                 try await hub.start(Counter.self, id: "c-1", .init())
-                try await until("the API listens") { !AdminAddress.all(in: directory).isEmpty }
+                try await eventually("the API listens") { !AdminAddress.all(in: directory).isEmpty }
                 let known = try AdminOptions.parse(["--status", directory.path]).client().target
                 #expect(known.dashboard == "http://127.0.0.1:\(known.port)/#\(known.token)")
                 var stranger = known

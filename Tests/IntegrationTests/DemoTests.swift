@@ -11,7 +11,7 @@ struct DemoTests {
         "a node joins, one leaves and one is killed: nothing acknowledged is lost, and no process is left behind",
         arguments: [["phub", "demo"], ["phub-demo"]])
     func story(command: [String]) async throws {
-        let demo = try RunningDemo(["--seconds", "2", "--processes", "300", "--clients", "2"], command: command)
+        let demo = try await RunningDemo(["--seconds", "2", "--processes", "300", "--clients", "2"], command: command)
         #expect(try await demo.status() == 0, "\(demo.text)")
         let text = demo.text
         #expect(text.contains("acknowledged updates lost in join and leave: 0\ncalls failed: 0\n"))
@@ -33,18 +33,18 @@ struct DemoTests {
         "an interrupted demo ends with the status of an interrupt and leaves no process behind",
         arguments: [SIGINT, SIGTERM])
     func interrupted(signal: Int32) async throws {
-        let demo = try RunningDemo("--seconds", "60", "--processes", "9", "--clients", "2")
+        let demo = try await RunningDemo("--seconds", "60", "--processes", "9", "--clients", "2")
         try await demo.untilNodesRun()
-        kill(demo.process.processIdentifier, signal)
+        demo.process.send(signal)
         #expect(try await demo.status() == 130)
         #expect(try await demo.nodesAreGone())
     }
 
     @Test("nodes whose parent was killed end by themselves")
     func orphaned() async throws {
-        let demo = try RunningDemo("--seconds", "60", "--processes", "9", "--clients", "2")
+        let demo = try await RunningDemo("--seconds", "60", "--processes", "9", "--clients", "2")
         try await demo.untilNodesRun()
-        kill(demo.process.processIdentifier, SIGKILL)
+        demo.process.send(SIGKILL)
         #expect(try await demo.nodesAreGone())
     }
 
@@ -52,7 +52,7 @@ struct DemoTests {
         "a number out of range is refused before anything starts",
         arguments: [["--clients", "0"], ["--seconds", "0"]], [["phub", "demo"], ["phub-demo"]])
     func refused(arguments: [String], command: [String]) async throws {
-        let demo = try RunningDemo(arguments, command: command)
+        let demo = try await RunningDemo(arguments, command: command)
         #expect(try await demo.status() == 64)
         #expect(demo.nodes.isEmpty)
     }
@@ -60,55 +60,27 @@ struct DemoTests {
 
 /// The demo and what it printed.
 private final class RunningDemo {
-    let process = Process()
-    private let output = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+    let process: RunningProgram
 
-    convenience init(_ arguments: String...) throws { try self.init(arguments) }
+    convenience init(_ arguments: String...) async throws { try await self.init(arguments) }
 
-    init(_ arguments: [String], command: [String] = ["phub", "demo"]) throws {
-        process.executableURL = BuiltProgram.url(of: command[0])
-        process.arguments = Array(command.dropFirst()) + arguments
-        try Data().write(to: output)
-        process.standardOutput = try FileHandle(forWritingTo: output)
-        process.standardError = FileHandle.nullDevice
-        try process.run()
+    init(_ arguments: [String], command: [String] = ["phub", "demo"]) async throws {
+        let program = BuiltProgram.url(of: command[0]).path
+        process = try await RunningProgram([program] + command.dropFirst() + arguments, printing: .apart)
     }
 
-    deinit {
-        if process.isRunning { kill(process.processIdentifier, SIGTERM) }
-        try? FileManager.default.removeItem(at: output)
-    }
-
-    var text: String { (try? String(contentsOf: output, encoding: .utf8)) ?? "" }
+    var text: String { process.output }
 
     /// The process ids that the demo printed.
     var nodes: [Int32] { text.matches(of: #/: process (\d+)/#).compactMap { Int32($0.output.1) } }
 
-    func status() async throws -> Int32 {
-        try await wait(for: "its end", seconds: 120) { !self.process.isRunning }
-        return process.terminationStatus
-    }
+    func status() async throws -> Int32 { try await process.end().status }
 
-    func untilNodesRun() async throws {
-        try await wait(for: "a line of figures", seconds: 120) { self.text.contains("calls ") }
-    }
+    func untilNodesRun() async throws { try await eventually("a line of figures: \(text)") { text.contains("calls ") } }
 
     func nodesAreGone(_ count: Int = 3) async throws -> Bool {
         let nodes = nodes
-        try await wait(for: "the end of its nodes", seconds: 120) { nodes.allSatisfy { kill($0, 0) != 0 } }
+        try await eventually("the end of its nodes: \(text)") { nodes.allSatisfy { kill($0, 0) != 0 } }
         return nodes.count == count
-    }
-
-    private func wait(for what: String, seconds: Double, _ isSo: () -> Bool) async throws {
-        let end = ContinuousClock.now + .seconds(seconds)
-        while !isSo() {
-            guard ContinuousClock.now < end else { throw TimedOut(what: what, text: text) }
-            try await Task.sleep(for: .milliseconds(20))
-        }
-    }
-
-    struct TimedOut: Error {
-        let what: String
-        let text: String
     }
 }

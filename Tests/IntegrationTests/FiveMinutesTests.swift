@@ -23,12 +23,12 @@ struct FiveMinutesTests {
                 .replacing("/tmp/five-minutes", with: town.directory.path).split(separator: " ").map(String.init)
             switch (words[0], words[1]) {
             case ("phub", "node"):
-                let node = try RunningNode(words[3], in: town, Array(words.dropFirst(4)))
+                let node = try await RunningNode(words[3], in: town, Array(words.dropFirst(4)))
                 if nodes.isEmpty { seed = try await node.address() }
                 nodes[node.name] = node
                 guard nodes.count == 3 else { continue }
                 try await town.agrees(on: "a", "b", "c")
-                try await until("the APIs listen") { AdminAddress.all(in: town.directory).count == 3 }
+                try await eventually("the APIs listen") { AdminAddress.all(in: town.directory).count == 3 }
             case ("kill", "-9"):
                 let name = String(words[2].suffix(1)).lowercased()
                 #expect(said["phub lookup visits"]?.last?.firstMatch(of: #/counter +(\w)/#)?.output.1 == name[...])

@@ -19,9 +19,9 @@ struct FloodTests {
     @Test("a node survives 3 000 connections at once within 16 MiB, and frees their slots in 6 s")
     func connections() async throws {
         let town = Town()
-        let a = try RunningNode("a", in: town)
+        let a = try await RunningNode("a", in: town)
         let seed = try await a.address()
-        let b = try RunningNode("b", in: town, seeds: [seed])
+        let b = try await RunningNode("b", in: town, seeds: [seed])
         try await town.agrees(on: "a", "b")
         let before = try #require(Self.kibibytes("VmRSS", of: a.pid))
 
@@ -32,7 +32,7 @@ struct FloodTests {
         for index in stride(from: 0, to: channels.count, by: 2) {
             channels[index].writeAndFlush(ByteBuffer(string: "GET / HTTP/1.1\r\n\r\n"), promise: nil)
         }
-        let c = try RunningNode("c", in: town, seeds: [seed])
+        let c = try await RunningNode("c", in: town, seeds: [seed])
         try await town.agrees(on: "a", "b", "c")
         _ = try await EventLoopFuture.whenAllComplete(channels.map(\.closeFuture), on: Self.loop).get()
         #expect(ContinuousClock.now - opened < Self.freedIn)

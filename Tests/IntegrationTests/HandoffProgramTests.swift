@@ -14,7 +14,7 @@ struct HandoffProgramTests {
         for name in ["a", "b", "c"] { try await cast.enter(name, count / 3) }
         for (name, signal) in [("a", SIGTERM), ("b", SIGKILL), ("c", SIGTERM), ("a", SIGKILL)] {
             let before = cast.completed.count
-            try await until("some more are completed: \(cast.text)") {
+            try await eventually("some more are completed: \(cast.text)") {
                 // Who was killed may have completed the last ones without a word.
                 cast.completed.count >= before + count / 10 || (!cast.left.isEmpty && cast.openNumbers.isEmpty)
             }
@@ -22,7 +22,7 @@ struct HandoffProgramTests {
             try await cast.enter(name, 0)
         }
         // Of a program that was killed the last word may be missing.
-        try await until("all are completed: \(cast.text)") { cast.openNumbers.isEmpty }
+        try await eventually("all are completed: \(cast.text)") { cast.openNumbers.isEmpty }
         for (number, steps) in cast.steps {
             #expect(steps.filter { $0.word == "completed" }.count <= 1, "\(number): \(steps)")
             let alive = steps.filter { $0.word == "merged" && !cast.wasKilled($0.program) }
@@ -39,45 +39,33 @@ private final class Cast {
         let word: String
     }
 
-    private var programs: [(name: String, process: Process, output: URL, wasKilled: Bool)] = []
+    private var programs: [(name: String, process: RunningProgram, wasKilled: Bool)] = []
     private var next = 0
 
-    deinit {
-        for one in programs {
-            if one.process.isRunning { kill(one.process.processIdentifier, SIGKILL) }
-            try? FileManager.default.removeItem(at: one.output)
-        }
-    }
-
     func enter(_ name: String, _ count: Int) async throws {
-        let process = Process()
-        let output = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-        try Data().write(to: output)
-        process.executableURL = BuiltProgram.url(of: "handoff-program")
-        process.arguments = [name, "\(next)", "\(count)"] + programs.indices.compactMap { address(of: $0) }
-        process.environment = ProcessInfo.processInfo.environment.merging(["SWIFT_BACKTRACE": "enable=no"]) { $1 }
-        process.standardOutput = try FileHandle(forWritingTo: output)
-        try process.run()
+        let arguments = [name, "\(next)", "\(count)"] + programs.indices.compactMap { address(of: $0) }
+        let process = try await RunningProgram(
+            [BuiltProgram.url(of: "handoff-program").path] + arguments, environment: ["SWIFT_BACKTRACE": "enable=no"],
+            printing: .apart)
         next += count
-        programs.append((name, process, output, false))
+        programs.append((name, process, false))
         let index = programs.count - 1
         // Where the others do not serve yet, what is left is on one node, and goes with it.
-        try await until("\(name) is ready") { lines(of: index).contains("ready") }
+        try await eventually("\(name) is ready") { lines(of: index).contains("ready") }
     }
 
     func leave(_ name: String, _ signal: Int32) async throws {
         guard let index = programs.lastIndex(where: { $0.name == name }) else { return }
         programs[index].wasKilled = signal == SIGKILL
-        kill(programs[index].process.processIdentifier, signal)
-        try await until("the end of \(name): \(lines(of: index).suffix(5))") { !programs[index].process.isRunning }
-        let status = programs[index].process.terminationStatus
+        programs[index].process.send(signal)
+        let status = try await programs[index].process.end().status
         #expect(signal == SIGKILL || status == 0)
     }
 
     func wasKilled(_ program: Int) -> Bool { programs[program].wasKilled }
 
     private func lines(of program: Int) -> [Substring] {
-        ((try? String(contentsOf: programs[program].output, encoding: .utf8)) ?? "").split(separator: "\n")
+        programs[program].process.output.split(separator: "\n")
     }
 
     private func address(of program: Int) -> String? {

@@ -35,7 +35,7 @@ struct MeshTests {
             for id in new { _ = try await hub.start(Counter.self, id: id, .init()) }
             ids += new
         }
-        try await until("each of \(ids.count) children runs once, as all see it") {
+        try await eventually("each of \(ids.count) children runs once, as all see it") {
             hubs.allSatisfy { hub in
                 let children = hub.knownChildren()
                 return Set(children.map(\.id)) == Set(ids) && children.allSatisfy { $0.hosts.count == 1 }
@@ -53,7 +53,7 @@ struct MeshTests {
     @Test("four nodes with one seed work as one cluster, even after the seed is killed")
     func seedKilled() async throws {
         let town = Town()
-        let seed = try RunningNode(
+        let seed = try await RunningNode(
             "a", in: town,
             ["--listen", "0.0.0.0:0", "--cert", Self.file("a.pem"), "--key", Self.file("a.key"), "--ca"]
                 + [Self.file("ca.pem")])
@@ -63,7 +63,7 @@ struct MeshTests {
             for hub in hubs { group.addTask { try await hub.node.run() } }
             defer { for hub in hubs { hub.node.leave() } }
             func agree(on names: [NodeName]) async throws {
-                try await until("\(names) are members everywhere") {
+                try await eventually("\(names) are members everywhere") {
                     hubs.allSatisfy { $0.node.members.map(\.name) == names }
                 }
             }

@@ -12,9 +12,10 @@ import Testing
 struct NodesTests {
     /// Three nodes, of which the second and the third know only the first.
     private func three(in town: Town, _ more: (String) -> [String] = { _ in [] }) async throws -> [RunningNode] {
-        let a = try RunningNode("a", in: town, more("a"))
+        let a = try await RunningNode("a", in: town, more("a"))
         let seed = try await a.address()
-        return [a] + (try ["b", "c"].map { try RunningNode($0, in: town, seeds: [seed], more($0)) })
+        let b = try await RunningNode("b", in: town, seeds: [seed], more("b"))
+        return [a, b, try await RunningNode("c", in: town, seeds: [seed], more("c"))]
     }
 
     @Test("three processes agree on one view after a start, a leave, a kill -9 and a restart")
@@ -33,13 +34,13 @@ struct NodesTests {
         #expect(try await nodes[1].status() == 0)
         try await town.agrees(on: "a", "c", since: asked)
         #expect(nodes[1].text.contains("leaving"))
-        try await until("all know that b left") { town.state(of: "b") == "left" }
+        try await eventually("all know that b left") { town.state(of: "b") == "left" }
 
         nodes[2].send(SIGKILL)
         try await town.agrees(on: "a")
-        try await until("all know that c is dead") { town.state(of: "c") == "dead" }
+        try await eventually("all know that c is dead") { town.state(of: "c") == "dead" }
 
-        let again = try RunningNode("c", in: town, seeds: [seed])
+        let again = try await RunningNode("c", in: town, seeds: [seed])
         try await town.agrees(on: "a", "c")
         #expect(town.incarnation(of: "c") != first)
         // What the killed one left behind is gone.
@@ -56,16 +57,16 @@ struct NodesTests {
         try await town.agrees(on: "a", "b", "c")
         let (seed, agreed) = (try await nodes[0].address(), ContinuousClock.now)
         // A connection that ends within its first second is not dialed again at once.
-        try await until("the connections are steady") { ContinuousClock.now - agreed > .milliseconds(1_200) }
+        try await eventually("the connections are steady") { ContinuousClock.now - agreed > .milliseconds(1_200) }
         var again: [RunningNode] = []
         let killed = ContinuousClock.now
         for node in nodes[1...] { node.send(SIGKILL) }
         for node in nodes[1...] {
             let place = isSame ? ["--listen", try await node.address()] : []
-            again.append(try RunningNode(node.name, in: town, seeds: [seed], place))
+            again.append(try await RunningNode(node.name, in: town, seeds: [seed], place))
         }
         try await town.agrees(on: "a", "b", "c", since: killed)
-        try await until("the new processes speak") {
+        try await eventually("the new processes speak") {
             again.allSatisfy { node in town.directory.statuses().contains { $0.process == node.pid } }
         }
         withExtendedLifetime(nodes) {}
@@ -81,16 +82,16 @@ struct NodesTests {
         nodes[2].send(SIGSTOP)
         func within(_ seconds: Double) -> Double { seconds - (ContinuousClock.now - stopped) / .seconds(1) }
         for witness in ["a", "b"] {
-            try await until("\(witness) suspects c", seconds: within(Promised.suspicion)) {
+            try await eventually("\(witness) suspects c", within: within(Promised.suspicion)) {
                 ["suspected", "dead"].contains(town.word(of: witness, on: "c"))
             }
         }
         for witness in ["a", "b"] {
-            try await until("c is dead to \(witness)", seconds: within(Promised.death)) {
+            try await eventually("c is dead to \(witness)", within: within(Promised.death)) {
                 town.word(of: witness, on: "c") == "dead"
             }
         }
-        try await until("one view without c") { town.survey?.opinions.map(\.members) == [["a", "b"]] }
+        try await eventually("one view without c") { town.survey?.opinions.map(\.members) == [["a", "b"]] }
         #expect(town.state(of: "c") == "stopped, dead")
         // Ten seconds, longer than every timeout: it was pinged until it was given up.
         try await Task.sleep(until: stopped + .seconds(10), clock: .continuous)
@@ -115,7 +116,7 @@ struct NodesTests {
         for round in 0..<6 {
             last.send(round % 3 == 2 ? SIGTERM : SIGKILL)
             _ = try await last.status()
-            last = try RunningNode("c", in: town, seeds: [seed], ["--listen", place])
+            last = try await RunningNode("c", in: town, seeds: [seed], ["--listen", place])
             if round % 2 == 0 { _ = try await last.address() }
         }
         try await town.agrees(on: "a", "b", "c")
@@ -129,7 +130,7 @@ struct NodesTests {
         let nodes = try await three(in: town)
         try await town.agrees(on: "a", "b", "c")
         // The newcomer knows another node than the one whose name it has.
-        let twin = try RunningNode("c", in: town, seeds: [try await nodes[1].address()])
+        let twin = try await RunningNode("c", in: town, seeds: [try await nodes[1].address()])
         #expect(try await twin.status() == 76)
         #expect(twin.log.contains("another node named c"))
         try await town.agrees(on: "a", "b", "c")
@@ -149,9 +150,9 @@ struct NodesTests {
             ]
         }
         try await town.agrees(on: "a", "b", "c")
-        let stranger = try RunningNode(
+        let stranger = try await RunningNode(
             "d", in: Town(), seeds: [try await nodes[0].address()], ["--cluster", town.cluster])
-        try await until("the stranger is refused: \(stranger.log)") { stranger.log.contains("an invalid frame") }
+        try await eventually("the stranger is refused: \(stranger.log)") { stranger.log.contains("an invalid frame") }
         try await town.agrees(on: "a", "b", "c")
         stranger.send(SIGKILL)
         nodes[2].send(SIGTERM)
@@ -162,13 +163,13 @@ struct NodesTests {
     @Test("a node keeps looking for a seed that is not there yet, and ignores one that never will be")
     func lateSeed() async throws {
         let town = Town()
-        let first = try RunningNode("a", in: town)
+        let first = try await RunningNode("a", in: town)
         let place = try await first.address()
         first.send(SIGKILL)
         _ = try await first.status()
-        let b = try RunningNode("b", in: town, seeds: [place, "127.0.0.1:1"])
+        let b = try await RunningNode("b", in: town, seeds: [place, "127.0.0.1:1"])
         try await town.agrees(on: "b")
-        let a = try RunningNode("a", in: town, ["--listen", place])
+        let a = try await RunningNode("a", in: town, ["--listen", place])
         try await town.agrees(on: "a", "b")
         withExtendedLifetime((a, b)) {}
     }
@@ -195,7 +196,7 @@ struct NodesTests {
     @Test("an address in use has its own exit code")
     func addressTaken() async throws {
         let town = Town()
-        let node = try RunningNode("a", in: town)
+        let node = try await RunningNode("a", in: town)
         let end = try await Program.run(
             ["node", "--name", "b", "--status", town.directory.path, "--listen", try await node.address()])
         #expect(end.status == 69)

@@ -54,7 +54,7 @@ struct OtherLanguagesTests {
         } _: { cluster in
             let hub = cluster.hubs[0]
             _ = try await hub.process("c", as: Counter.self, orStart: .init(), idle: .milliseconds(50)).add(1)
-            try await until("it sleeps") { hub.knownChild("c") == nil }
+            try await eventually("it sleeps") { hub.knownChild("c") == nil }
             let before = try await hub.stored()
             let grant = Grant(call: ["auction": ["*"]], start: ["auction"])
             let token = try ScopedToken.made("bidder", grant, in: cluster.directory).token.text
@@ -127,7 +127,7 @@ struct OtherLanguagesTests {
                 "call", "n", "increment", "--labeled", #"{"by": 2}"#, "--start", "counter", "--idle", "0.2",
                 "--start-arguments", #"{"start": 5}"#)
             #expect(called.output == "7\n")
-            try await until("it sleeps") { hub.knownChild("n") == nil }
+            try await eventually("it sleeps") { hub.knownChild("n") == nil }
             let other = try ScopedToken.made("other", Grant(call: ["ledger": ["*"]]), in: cluster.directory).token.text
             #expect(
                 try await cluster.send(.POST, "/v1/processes/n/call", #"{"method": "value"}"#, token: other).status

@@ -23,12 +23,14 @@ struct OverviewTests {
     @Test("phub top on any node names a killed node, a process that fails and a hot one")
     func badNight() async throws {
         let town = Town()
-        let a = try RunningNode("a", in: town)
+        let a = try await RunningNode("a", in: town)
         let seeds = [try await a.address()]
-        let (b, c) = (try RunningNode("b", in: town, seeds: seeds), try RunningNode("c", in: town, seeds: seeds))
+        let (b, c) = (
+            try await RunningNode("b", in: town, seeds: seeds), try await RunningNode("c", in: town, seeds: seeds)
+        )
         defer { withExtendedLifetime((a, b)) {} }
         try await town.agrees(on: "a", "b", "c")
-        try await until("the APIs listen") { AdminAddress.all(in: town.directory).count == 3 }
+        try await eventually("the APIs listen") { AdminAddress.all(in: town.directory).count == 3 }
         func phub(_ words: String...) async throws -> (status: Int32, output: String) {
             try await Program.run(words + ["--status", town.directory.path])
         }
@@ -78,7 +80,7 @@ struct OverviewTests {
             let town = Town()
             let address = try await cluster.hubs[0].node.whenListening()
             let flags = ["--cluster", cluster.hubs[0].node.clusterName.rawValue]
-            let first = try RunningNode("b", in: town, seeds: [address], flags)
+            let first = try await RunningNode("b", in: town, seeds: [address], flags)
             try await ask(until: { $0.nodes.last?.name == "b" && $0.nodes.last?.health != nil }) {
                 try await overview(cluster)
             }
@@ -86,7 +88,7 @@ struct OverviewTests {
             let sick = try await ask(until: { !$0.dead.isEmpty }) { try await overview(cluster) }
             #expect(sick.nodes.map(\.name) == ["a"] && sick.dead.map(\.name) == ["b"])
             #expect(sick.events.first?.text == "b died: \(sick.dead[0].why)" && sick.events.first?.isBad == true)
-            let second = try RunningNode("b", in: town, seeds: [address], flags)
+            let second = try await RunningNode("b", in: town, seeds: [address], flags)
             let well = try await ask(until: { $0.nodes.count == 2 }) { try await overview(cluster) }
             #expect(well.dead.isEmpty)
             withExtendedLifetime(second) {}
@@ -169,7 +171,7 @@ struct OverviewTests {
             for _ in 0..<4 { _ = try await ledger.balances() }
             for hub in cluster.hubs { hub.node.takeSample() }
             cluster.hubs[1].node.leave()
-            try await until("b has left") { hub.node.members.count == 1 }
+            try await eventually("b has left") { hub.node.members.count == 1 }
             try await ask(until: { $0 == [7, 3] }) { () -> [Int] in
                 let kinds = await hub.node.samples(after: 0).filter { $0.node == "b" }.flatMap(\.kinds)
                 return [kinds.reduce(0) { $0 + $1.calls }, kinds.reduce(0) { $0 + $1.errors }]

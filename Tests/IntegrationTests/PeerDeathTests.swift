@@ -20,11 +20,11 @@ struct PeerDeathTests {
     @Test("after kill -9 during 1 000 calls, each call ends by its deadline with an accurate outcome")
     func killed() async throws {
         let peer = try await RunningPeer()
-        defer { peer.end(SIGKILL) }
+        defer { peer.process.send(SIGKILL) }
         try await peer.connected { counter in
             let calls = Calls(to: counter)
             try await calls.underWay()
-            peer.end(SIGKILL)
+            peer.process.send(SIGKILL)
             let ends = await calls.ends()
             #expect(ends.acknowledged > 0)
             #expect(ends.unknown + ends.absent > 0)
@@ -36,13 +36,13 @@ struct PeerDeathTests {
     @Test("when a peer is paused beyond the deadline, each call ends in time and the counts add up")
     func stopped() async throws {
         let peer = try await RunningPeer()
-        defer { peer.end(SIGKILL) }
+        defer { peer.process.send(SIGKILL) }
         try await peer.connected { counter in
             let calls = Calls(to: counter)
             try await calls.underWay()
-            kill(peer.processIdentifier, SIGSTOP)
+            peer.process.send(SIGSTOP)
             let ends = await calls.ends()
-            kill(peer.processIdentifier, SIGCONT)
+            peer.process.send(SIGCONT)
             #expect(ends.acknowledged + ends.unknown + ends.absent == ends.calls)
             #expect(ends.latest < Self.latest, "the last ended after \(ends.latest)")
             let state = try await withCallDeadline(.seconds(120)) { try await counter.value() }
@@ -116,8 +116,7 @@ private final class Calls: Sendable {
 
 /// One node in an operating-system process of its own, with a counter on it.
 private final class RunningPeer: Sendable {
-    private let process = Process()
-    private let input = Pipe()
+    let process: RunningProgram
     private let address: String
     private let cluster = "test-\(UUID().uuidString)"
     private static let child: ChildID = "counter-0"
@@ -125,30 +124,24 @@ private final class RunningPeer: Sendable {
     init() async throws {
         let tally = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
         defer { try? FileManager.default.removeItem(at: tally) }
-        let output = Pipe()
-        process.executableURL = Program.url
-        process.arguments = [
-            "demo-node", "--name", "a", "--cluster", cluster, "--processes", "3", "--clients", "1", "--tally",
-            tally.path,
-        ]
-        process.standardInput = input
-        process.standardOutput = output
-        try process.run()
-        try input.fileHandleForWriting.write(contentsOf: JSONLine.bytes(DemoFact.start))
+        let flags = ["--name", "a", "--cluster", cluster, "--processes", "3", "--clients", "1", "--tally", tally.path]
+        let process = try await RunningProgram(
+            [Program.url.path, "demo-node"] + flags, printing: .apart, takesInput: true)
+        try process.write(JSONLine.bytes(DemoFact.start))
         var address: String?
-        var isStarted = false
-        for await line in IncomingLines(output.fileHandleForReading).lines {
-            switch try JSONLine.value(line, as: DemoNews.self) {
-            case .listening(let told): address = told
-            case .started: isStarted = true
-            default: break
+        try await eventually("it has started: \(process.errors)") {
+            for line in process.output.components(separatedBy: "\n").dropLast() {
+                switch try JSONLine.value(line, as: DemoNews.self) {
+                case .listening(let told): address = told
+                case .started: return true
+                default: break
+                }
             }
-            if isStarted { break }
+            return false
         }
+        self.process = process
         self.address = try #require(address)
     }
-
-    var processIdentifier: Int32 { process.processIdentifier }
 
     /// Runs a node of this process that is a member with the peer, and takes no children itself, while `body` does.
     func connected(_ body: @Sendable @escaping (Counter) async throws -> Void) async throws {
@@ -160,16 +153,10 @@ private final class RunningPeer: Sendable {
             let counter = try hub.process(Self.child, as: Counter.self)
             // A machine that has much to do lets the peer stand still, and that serves only once it knows that it is a member.
             // Until then this node may believe that nothing runs.
-            let end = ContinuousClock.now + .seconds(60)
-            while (try? await withCallDeadline(.seconds(60)) { try await counter.value() }) == nil {
-                guard ContinuousClock.now < end else { throw TimedOut(description: "the counter does not answer") }
-                try await Task.sleep(for: .milliseconds(50))
+            try await eventually("the counter answers") {
+                (try? await withCallDeadline(.seconds(60)) { try await counter.value() }) != nil
             }
             try await body(counter)
         }
-    }
-
-    func end(_ signal: Int32) {
-        if process.isRunning { kill(process.processIdentifier, signal) }
     }
 }

@@ -101,7 +101,7 @@ struct RecordRoutesTests {
             try await hub.stop("s")
 
             try await hub.process("asleep", as: Planner.self, orStart: .init(), idle: .milliseconds(100)).plan()
-            try await until("it sleeps") { hub.knownChild("asleep") == nil }
+            try await eventually("it sleeps") { hub.knownChild("asleep") == nil }
             let shown = try JSONLine.value(
                 try await cluster.phub("lookup", "asleep", "--json").output, as: ShownProcess.self)
             #expect(shown.pending?.timers.map(\.name) == ["remind <b>"] && shown.kind == "planner" && shown.node == nil)
@@ -134,15 +134,17 @@ struct RecordRoutesTests {
             target.token = try token("viewer", Grant(subscribe: ["planner"]))
             let (all, rest, exchange) = (Lines(), Lines(), AdminExchange(target))
             async let first = exchange.perform(.init(method: .GET, path: "\(path)?after=start")) { all.add($0) }
-            try await until("two events") { all.all("data").count == 2 }
+            try await eventually("two events") { all.all("data").count == 2 }
             let resumed = AdminExchange.Request(
                 method: .GET, path: "\(path)?after=start", headers: ["Last-Event-ID": all.all("id")[1]])
             async let second = exchange.perform(resumed) { rest.add($0) }
-            try await until("the second event") { rest.all("data") == ["2"] }
+            try await eventually("the second event") { rest.all("data") == ["2"] }
             for (number, host) in [(3, "a"), (4, "b"), (5, "a")] as [(Int, NodeName)] {
                 try await hub.move("p", to: host)
                 try await planner.say(number)
-                try await until("event \(number)") { [all, rest].allSatisfy { $0.all("data").last == "\(number)" } }
+                try await eventually("event \(number)") {
+                    [all, rest].allSatisfy { $0.all("data").last == "\(number)" }
+                }
             }
             let reading = try AdminToken(file: AdminToken.path(in: cluster.directory, for: .read)).text
             for (path, token, status, word) in [
@@ -176,11 +178,11 @@ struct RecordRoutesTests {
             for _ in 0..<earlier { try await planner.say(0) }
             let (lost, again, exchange) = (Lines(), Lines(), AdminExchange(cluster.client.target))
             async let first = exchange.perform(.init(method: .GET, path: path)) { lost.add($0) }
-            try await until("an id without an event") { lost.all("id").count == 1 }
+            try await eventually("an id without an event") { lost.all("id").count == 1 }
             try await planner.say(7)
             let resumed = AdminExchange.Request(method: .GET, path: path, headers: ["Last-Event-ID": lost.all("id")[0]])
             async let second = exchange.perform(resumed) { again.add($0) }
-            try await until("the event in between") { again.all("data") == ["7"] }
+            try await eventually("the event in between") { again.all("data") == ["7"] }
             try await hub.stop("p")
             _ = try await (first, second)
         }
@@ -202,7 +204,7 @@ struct RecordRoutesTests {
             target.token = try ScopedToken.made("viewer", Grant(subscribe: ["*"]), in: cluster.directory).token.text
             let (lines, exchange) = (Lines(), AdminExchange(target))
             async let stream = exchange.perform(.init(method: .GET, path: "/v1/processes/p/events")) { lines.add($0) }
-            try await until("it has subscribed") { !lines.all("").isEmpty }
+            try await eventually("it has subscribed") { !lines.all("").isEmpty }
             try ScopedToken.revoke("viewer", in: cluster.directory)
             try await ask(until: { $0 == ["error"] }) {
                 try await planner.say(0)
@@ -216,27 +218,21 @@ struct RecordRoutesTests {
     @Test("phub watch goes on at another node when its own is killed, and ends with the process")
     func watch() async throws {
         let town = Town()
-        let a = try RunningNode("a", in: town, ["--weight", "0"])
-        let b = try RunningNode("b", in: town, seeds: [try await a.address()])
+        let a = try await RunningNode("a", in: town, ["--weight", "0"])
+        let b = try await RunningNode("b", in: town, seeds: [try await a.address()])
         try await town.agrees(on: "a", "b")
-        try await until("the APIs listen") { AdminAddress.all(in: town.directory).count == 2 }
+        try await eventually("the APIs listen") { AdminAddress.all(in: town.directory).count == 2 }
         let place = ["--status", town.directory.path]
         #expect(try await Program.run(["call", "lot", "bid", "1", "ann", "--start", "auction"] + place).status == 0)
-        let (watcher, file) = (Process(), URL(filePath: "\(town.directory.path)/watched"))
-        try Data().write(to: file)
-        (watcher.executableURL, watcher.arguments) = (Program.url, ["watch", "lot", "--after", "start"] + place)
-        watcher.standardOutput = try FileHandle(forWritingTo: file)
-        try watcher.run()
-        defer { if watcher.isRunning { watcher.terminate() } }
-        func text() throws -> String { try String(contentsOf: file, encoding: .utf8) }
-        try await until("the first bid") { try text().contains("ann") }
+        let watcher = try await RunningProgram(
+            [Program.url.path, "watch", "lot", "--after", "start"] + place, printing: .apart)
+        try await eventually("the first bid") { watcher.output.contains("ann") }
         a.send(SIGKILL)
         #expect(try await Program.run(["call", "lot", "bid", "2", "bob", "--via", "b"] + place).status == 0)
-        try await until("the second bid") { try text().contains("bob") }
+        try await eventually("the second bid") { watcher.output.contains("bob") }
         #expect(try await Program.run(["stop", "lot", "--via", "b"] + place).status == 0)
-        try await until("it ends") { !watcher.isRunning }
-        #expect(try text() == #"{"amount":1,"bidder":"ann"}\#n{"amount":2,"bidder":"bob"}\#n"#)
-        #expect(watcher.terminationStatus == 0)
+        #expect(try await watcher.end().status == 0)
+        #expect(watcher.output == #"{"amount":1,"bidder":"ann"}\#n{"amount":2,"bidder":"bob"}\#n"#)
         withExtendedLifetime(b) {}
     }
 

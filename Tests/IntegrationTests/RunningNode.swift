@@ -13,26 +13,10 @@ enum Program {
 
     /// Runs a command to its end.
     static func run(
-        _ arguments: [String], of program: URL = url, environment: [String: String] = [:], within seconds: Double = 120
+        _ arguments: [String], of program: URL = url, environment: [String: String] = [:]
     ) async throws -> (status: Int32, output: String) {
-        let process = Process()
-        process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
-        let file = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-        try Data().write(to: file)
-        defer { try? FileManager.default.removeItem(at: file) }
-        process.executableURL = program
-        process.arguments = arguments
-        let handle = try FileHandle(forWritingTo: file)
-        process.standardOutput = handle
-        process.standardError = handle
-        try process.run()
-        try await until("the end of \(arguments)", seconds: seconds) { !process.isRunning }
-        return (process.terminationStatus, (try? String(contentsOf: file, encoding: .utf8)) ?? "")
+        try await RunningProgram.run([program.path] + arguments, environment: environment)
     }
-}
-
-struct TimedOut: Error, CustomStringConvertible {
-    let description: String
 }
 
 /// What is promised of nodes that run on a machine with nothing else to do, in seconds.
@@ -42,68 +26,37 @@ enum Promised {
     static let death = Strict.limit(5, otherwise: 120.0)
 }
 
-/// Waits for a condition: as long as a busy machine may need.
-func until(
-    _ what: @autoclosure () -> String, seconds: Double = 120, _ isSo: () throws -> Bool
-) async throws {
-    let end = ContinuousClock.now + .seconds(seconds)
-    while try !isSo() {
-        guard ContinuousClock.now < end else { throw TimedOut(description: "in \(seconds) s did not come: \(what())") }
-        try await Task.sleep(for: .milliseconds(20))
-    }
-}
-
 /// A node in an operating-system process of its own.
 final class RunningNode: Sendable {
     let name: String
-    let process: Process
-    private let output: URL
-    private let errors: URL
+    let process: RunningProgram
 
     /// Starts it; ``address()`` waits until it listens.
-    init(_ name: String, in town: Town, seeds: [String] = [], _ more: [String] = []) throws {
+    init(_ name: String, in town: Town, seeds: [String] = [], _ more: [String] = []) async throws {
         self.name = name
-        let folder = FileManager.default.temporaryDirectory
-        (output, errors) = (folder.appending(path: UUID().uuidString), folder.appending(path: UUID().uuidString))
-        process = Process()
-        process.executableURL = Program.url
-        process.arguments =
-            ["node", "--name", name, "--cluster", town.cluster, "--status", town.directory.path, "--log-level", "info"]
-            + seeds.flatMap { ["--seed", $0] } + more
-        try Data().write(to: output)
-        try Data().write(to: errors)
-        process.standardOutput = try FileHandle(forWritingTo: output)
-        process.standardError = try FileHandle(forWritingTo: errors)
-        try process.run()
+        let place = ["--name", name, "--cluster", town.cluster, "--status", town.directory.path]
+        let flags = place + ["--log-level", "info"] + seeds.flatMap { ["--seed", $0] } + more
+        process = try await RunningProgram([Program.url.path, "node"] + flags, printing: .apart)
     }
 
-    deinit {
-        if process.isRunning { kill(process.processIdentifier, SIGKILL) }
-        try? FileManager.default.removeItem(at: output)
-        try? FileManager.default.removeItem(at: errors)
-    }
-
-    var pid: Int32 { process.processIdentifier }
-    var text: String { (try? String(contentsOf: output, encoding: .utf8)) ?? "" }
-    var log: String { (try? String(contentsOf: errors, encoding: .utf8)) ?? "" }
+    var pid: Int32 { process.pid }
+    var text: String { process.output }
+    var log: String { process.errors }
 
     /// Where it listens, once it does.
     func address() async throws -> String {
         var found: String?
-        try await until("node \(name) listens: \(log)") {
+        try await eventually("node \(name) listens: \(log)") {
             found = text.firstMatch(of: #/listening: node \S+ at (\S+),/#).map { String($0.output.1) }
             return found != nil
         }
         return try #require(found)
     }
 
-    func send(_ signal: Int32) { if process.isRunning { kill(pid, signal) } }
+    func send(_ signal: Int32) { process.send(signal) }
 
     /// Its exit code, once it has ended.
-    func status() async throws -> Int32 {
-        try await until("the end of node \(name): \(log)") { !process.isRunning }
-        return process.terminationStatus
-    }
+    func status() async throws -> Int32 { try await process.end().status }
 }
 
 /// The nodes of one test, which share a directory of status files.
@@ -122,7 +75,7 @@ final class Town: Sendable {
     /// Waits until all running nodes see exactly these, as long as is promised from `start` on.
     func agrees(on names: String..., since start: ContinuousClock.Instant = .now) async throws {
         let seconds = Promised.agreement - (ContinuousClock.now - start) / .seconds(1)
-        try await until("one view of \(names), but \(String(describing: survey))", seconds: seconds) {
+        try await eventually("one view of \(names), but \(String(describing: survey))", within: seconds) {
             guard let survey, survey.isAgreed, let view = survey.opinions.first else { return false }
             return view.members == names && view.nodes == names
         }

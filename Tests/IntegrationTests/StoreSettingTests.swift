@@ -40,22 +40,24 @@ struct StoreSettingTests {
             func phub(_ words: String...) async throws -> String {
                 try await Program.run(words + ["--status", town.directory.path]).output
             }
-            try server.execute("create role shop login password '\(PostgresServer.password)'")
-            try server.execute("grant create on schema public to shop")
+            try await server.execute("create role shop login password '\(PostgresServer.password)'")
+            try await server.execute("grant create on schema public to shop")
             let flags = ["--store", server.address(user: "shop"), "--log-level", "trace"]
-            let a = try RunningNode("a", in: town, flags)
-            try await until("a serves") { a.text.contains("admin:") && a.text.contains("serving") }
+            let a = try await RunningNode("a", in: town, flags)
+            try await eventually("a serves") { a.text.contains("admin:") && a.text.contains("serving") }
             _ = try await phub("start", "counter", "c")
             #expect(try await phub("call", "c", "increment", "41") == "41\n")
-            #expect(try server.execute("select count(*) from process_hub_leases") == "0")
+            #expect(try await server.execute("select count(*) from process_hub_leases") == "0")
             a.send(SIGKILL)
 
-            try server.attachStandby()
-            try await ask(until: { $0 == "async" }) { try server.execute("select sync_state from pg_stat_replication") }
-            let b = try RunningNode("b", in: town, flags + ["--ownership", "store"])
+            try await server.attachStandby()
+            try await ask(until: { $0 == "async" }) {
+                try await server.execute("select sync_state from pg_stat_replication")
+            }
+            let b = try await RunningNode("b", in: town, flags + ["--ownership", "store"])
             try await ask(until: { $0 == "41\n" }) { try await phub("call", "c", "value", "--via", "b") }
-            #expect(try server.execute("select count(*) from process_hub_owners") == "1")
-            try await until("b warns") { b.log.contains("none is synchronous") }
+            #expect(try await server.execute("select count(*) from process_hub_owners") == "1")
+            try await eventually("b warns") { b.log.contains("none is synchronous") }
             #expect(b.log.ranges(of: "none is synchronous").count == 1 && !a.log.contains("none is synchronous"))
             let shown = try await [phub("nodes", "--json"), phub("top", "--via", "b"), a.log, a.text, b.log, b.text]
             #expect(!shown.joined().contains(PostgresServer.password))

@@ -31,7 +31,7 @@ final class StoredCommandsTests: Sendable {
     }
 
     private func phub(_ words: String..., ends code: Int32 = 0) async throws -> String {
-        try await until("the API listens") { !AdminAddress.all(in: status).isEmpty }
+        try await eventually("the API listens") { !AdminAddress.all(in: status).isEmpty }
         let result = try await Program.run(words + ["--status", status.path])
         #expect(result.status == code, "\(words): \(result.output)")
         return result.output
@@ -46,7 +46,7 @@ final class StoredCommandsTests: Sendable {
                     41)
             }
             try await old.start(Counter.self, id: "up", .init(start: 7))
-            try await until("they sleep") { old.knownChildren().count == 1 }
+            try await eventually("they sleep") { old.knownChildren().count == 1 }
             let page = try await phub("ps", "--state", "asleep", "--limit", "2")
             #expect(page.contains(odd) && page.contains("continue with --after b") && !page.contains("up "))
             #expect(try await phub("lookup", "c").contains("asleep"))
@@ -80,7 +80,7 @@ final class StoredCommandsTests: Sendable {
         } _: { cluster in
             let hub = cluster.hubs[0]
             _ = try await hub.process("c", as: Counter.self, orStart: .init(), idle: .milliseconds(50)).add(41)
-            try await until("it sleeps") { hub.knownChild("c") == nil }
+            try await eventually("it sleeps") { hub.knownChild("c") == nil }
             #expect(try await cluster.phub("backup", file).status == 0)
             let state = try #require(try await store.states(of: hub.id, after: nil, limit: 1).first)
             let damaged = StoredRecord(key: state.key, version: state.version, value: Array(state.value.prefix(9)))
@@ -121,13 +121,15 @@ final class StoredCommandsTests: Sendable {
                 for _ in 0..<5 { _ = try await counter.add(1) }
                 _ = try await b.start(Counter.self, id: "c", .init()).add(100)
                 try b.node.connect(to: try await a.node.whenListening())
-                try await until("a state is set aside") { a.statesSetAside().count == 1 }
+                try await eventually("a state is set aside") { a.statesSetAside().count == 1 }
                 let lost = try #require(a.statesSetAside().first).id
                 #expect(try await phub("set-aside").contains(lost))
                 let isHundred = try await phub("set-aside", "show", lost).contains(#/"sum" ?: 100/#)
                 #expect(try await phub("set-aside", "keep", lost).contains("runs from that state"))
                 #expect(try await counter.value() == (isHundred ? 100 : 5))
-                try await until("the other one is set aside") { a.statesSetAside().map { $0.id == lost } == [false] }
+                try await eventually("the other one is set aside") {
+                    a.statesSetAside().map { $0.id == lost } == [false]
+                }
                 _ = try await phub("set-aside", "discard", try #require(a.statesSetAside().first).id)
                 #expect(try await phub("set-aside", "list").contains("no states"))
                 #expect(try await phub("set-aside", "show", lost, ends: 1).contains("unknownState"))

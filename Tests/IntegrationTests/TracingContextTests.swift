@@ -80,7 +80,7 @@ struct TracingContextTests {
             let b = Node(name: "b", discovery: .seeds([seed]), cluster: "tracing", traits: NodeTraits(weight: 0))
             let far = try Hub("traced", on: b) { $0.processes = [Traced.self] }
             try await b.run {
-                try await until("b knows the process") { far.knownChild("t")?.host?.node == "a" }
+                try await eventually("b knows the process") { far.knownChild("t")?.host?.node == "a" }
                 let process = try far.process("t", as: Traced.self)
                 try await expectOwnContexts(of: process)
                 let long = ["traceparent": "t", "baggage": String(repeating: "b", count: 8_000)]
@@ -138,7 +138,7 @@ struct TracingContextTests {
             let names = ["rpc.system", "rpc.service", "rpc.method"].map(server.attributes.get)
             #expect(names == [.string("process_hub"), .string("Traced"), .string("note()")])
             #expect(server.attributes.get("rpc.system.name") == .string("process_hub"))
-            try await until("the wake has ended") { !spans("process_hub wake").isEmpty }
+            try await eventually("the wake has ended") { !spans("process_hub wake").isEmpty }
             #expect(spans("process_hub wake").map(\.parentSpanID) == [client.spanID])
 
             let host = try cluster.host(of: "t")

@@ -15,7 +15,7 @@ import Testing
             try await b.expect("start 20 1", "move f-0 a", "move a-0 a", "move a-1 a")
             try folder.plant("method")
             #expect(try await b.ask("relay a-0 f-0") == "trapped: bank/f-0 trapped in work() on a (unknown)")
-            #expect(try await a.end().reason == .uncaughtSignal)
+            #expect(try await a.end().isSignaled)
             #expect(a.text.contains("kind=Faulty method=work() node=a process=bank/f-0"), "\(a.text)")
             #expect(a.text.contains("the bug in method"))
             #expect(try await b.ask("sum 20") == "19", "only the local caller lost its state, and it is not held")
@@ -32,7 +32,7 @@ import Testing
             try await b.expect("start 5 1", "move f-0 a", "move a-0 a")
             try folder.plant(bug)
             #expect(try await b.ask("work f-0") == "trapped: bank/f-0 trapped in work() on a (unknown)")
-            #expect(try await a.end().reason == .uncaughtSignal)
+            #expect(try await a.end().isSignaled)
             #expect(try await b.ask("sum 5") == "5", "\(a.text)")
         }
 
@@ -63,12 +63,12 @@ import Testing
             let folder = try Folder()
             let settings = ["STORE": folder.url.appending(path: "store").path, "TRAP_WAIT": "0"]
             // Without a wait, the process may restart and trap again while its first node still drains.
-            let first = try Misbehaving(in: folder, settings.merging(["TRAP_WAIT": "3600"]) { $1 })
+            let first = try await Misbehaving(in: folder, settings.merging(["TRAP_WAIT": "3600"]) { $1 })
             try await first.expect("start 2 1")
             try folder.plant("run")
-            #expect(try await first.end().reason == .uncaughtSignal)
-            #expect(try await Misbehaving(in: folder, settings).end().reason == .uncaughtSignal)
-            let third = try Misbehaving(in: folder, settings)
+            #expect(try await first.end().isSignaled)
+            #expect(try await Misbehaving(in: folder, settings).end().isSignaled)
+            let third = try await Misbehaving(in: folder, settings)
             #expect(try await third.ask("sum 2") == "2")
             #expect(try await third.ask("quarantines") == "f-0")
             #expect(try await third.ask("work f-0").hasPrefix("quarantined: "))
@@ -80,27 +80,27 @@ import Testing
         @Test("a trap in a detached task ends the program as it would without a hub")
         func detached() async throws {
             let folder = try Folder()
-            let node = try Misbehaving(in: folder, [:])
+            let node = try await Misbehaving(in: folder, [:])
             try await node.expect("start 0 1")
             try folder.plant("detached")
             try node.tell("work f-0")
-            #expect(try await node.end().reason == .uncaughtSignal)
+            #expect(try await node.end().isSignaled)
             #expect(node.text.contains("the bug in detached") && !node.text.contains("a process trapped"))
         }
 
         @Test("a node whose pool is blocked names the processes that block it")
         func blocked() async throws {
             let folder = try Folder()
-            let node = try Misbehaving(in: folder, [:])
+            let node = try await Misbehaving(in: folder, [:])
             let threads = ProcessInfo.processInfo.processorCount
             try await node.expect("start \(threads) 0")
             for number in 0..<threads { try node.tell("block a-\(number) 3600") }
-            try await until("the log line: \(node.text)") { node.text.contains("blocking=bank/a-0") }
+            try await eventually("the log line: \(node.text)") { node.text.contains("blocking=bank/a-0") }
         }
 
         private func pair(in folder: Folder) async throws -> (Misbehaving, Misbehaving) {
-            let a = try Misbehaving(in: folder, ["NAME": "a", "TRAP_WAIT": "3600"])
-            let b = try Misbehaving(in: folder, ["NAME": "b", "TRAP_WAIT": "3600", "SEEDS": await a.answer(0)])
+            let a = try await Misbehaving(in: folder, ["NAME": "a", "TRAP_WAIT": "3600"])
+            let b = try await Misbehaving(in: folder, ["NAME": "b", "TRAP_WAIT": "3600", "SEEDS": a.answer(0)])
             for node in [a, b] { try await node.sees(members: "ab") }
             return (a, b)
         }
@@ -119,31 +119,21 @@ import Testing
 
     /// A running `trap-program`.
     private final class Misbehaving {
-        private let process = Process()
-        private let input = Pipe()
+        private let process: RunningProgram
         private let folder: Folder
-        private let output: URL
         private var commands = 0
 
-        init(in folder: Folder, _ settings: [String: String]) throws {
+        init(in folder: Folder, _ settings: [String: String]) async throws {
             self.folder = folder
-            output = folder.url.appending(path: UUID().uuidString)
-            try Data().write(to: output)
-            let handle = try FileHandle(forWritingTo: output)
-            process.executableURL = BuiltProgram.url(of: "trap-program")
-            process.environment = ProcessInfo.processInfo.environment
-                .merging(settings) { $1 }.merging(["SWIFT_BACKTRACE": "enable=no", "BUGS": folder.url.path]) { $1 }
-            (process.standardInput, process.standardOutput, process.standardError) = (input, handle, handle)
-            try process.run()
+            let environment = settings.merging(["SWIFT_BACKTRACE": "enable=no", "BUGS": folder.url.path]) { $1 }
+            process = try await RunningProgram(
+                [BuiltProgram.url(of: "trap-program").path], environment: environment, takesInput: true)
         }
 
-        deinit { if process.isRunning { kill(process.processIdentifier, SIGKILL) } }
-
-        var text: String { (try? String(contentsOf: output, encoding: .utf8)) ?? "" }
+        var text: String { process.output }
 
         func tell(_ command: String) throws {
-            try #require(process.isRunning, "\(text)")
-            try input.fileHandleForWriting.write(contentsOf: Data("\(command)\n".utf8))
+            try process.write(Data("\(command)\n".utf8))
             commands += 1
         }
 
@@ -157,23 +147,16 @@ import Testing
         }
 
         func sees(members: String) async throws {
-            for _ in 0..<1_200 {
-                if try await ask("members") == members { return }
-                try await Task.sleep(for: .milliseconds(100))
-            }
-            Issue.record("its members are not \(members): \(text)")
+            try await eventually("its members are \(members): \(text)") { try await ask("members") == members }
         }
 
         /// The first answer is the node's address.
         func answer(_ number: Int) async throws -> String {
             func answers() -> [String] { text.components(separatedBy: "\n").dropLast().filter { $0.hasPrefix("= ") } }
-            try await until("answer \(number): \(text)") { answers().count > number }
+            try await eventually("answer \(number): \(text)") { answers().count > number }
             return String(answers()[number].dropFirst(2))
         }
 
-        func end() async throws -> (status: Int32, reason: Process.TerminationReason) {
-            try await until("its end: \(text)") { !process.isRunning }
-            return (process.terminationStatus, process.terminationReason)
-        }
+        func end() async throws -> RunningProgram.End { try await process.end() }
     }
 #endif

@@ -2,6 +2,7 @@
 
 public import Foundation
 internal import Synchronization
+internal import TestTools
 
 /// An etcd of a test's own: on free ports of 127.0.0.1, with its data in a temporary folder, gone with this object.
 public final class EtcdServer: Sendable {
@@ -21,7 +22,7 @@ public final class EtcdServer: Sendable {
     private let launcher: @Sendable (Int) -> [String]
     private let peers: [String]
     private let folder: URL
-    private let members: Mutex<[Process]>
+    private let members: Mutex<[RunningProgram]>
 
     /// Returns once all members serve.
     ///
@@ -46,7 +47,7 @@ public final class EtcdServer: Sendable {
         options =
             (fast ? ["--heartbeat-interval=20", "--election-timeout=200", "--unsafe-no-fsync"] : [])
             + (quotaBytes.map { ["--quota-backend-bytes=\($0)"] } ?? []) + flags
-        for member in 0..<count { try start(member) }
+        for member in 0..<count { try await start(member) }
         for endpoint in endpoints { try await Self.untilServing(endpoint, log) }
     }
 
@@ -54,10 +55,7 @@ public final class EtcdServer: Sendable {
 
     /// Ends all members and deletes their data, for who leaves the program without letting go of this object.
     public func end() {
-        for member in members.withLock({ $0 }) where member.isRunning {
-            kill(member.processIdentifier, SIGKILL)
-            member.waitUntilExit()
-        }
+        for member in members.withLock({ $0 }) { member.destroy() }
         try? FileManager.default.removeItem(at: folder)
     }
 
@@ -65,23 +63,17 @@ public final class EtcdServer: Sendable {
     private var log: URL { folder.appending(path: "log") }
 
     /// Starts a member, or starts it again with the data it has.
-    public func start(_ member: Int) throws {
-        let process = Process()
-        process.executableURL = URL(filePath: "/usr/bin/env")
+    public func start(_ member: Int) async throws {
         let clients = ([endpoints[member]] + secureEndpoints.dropFirst(member).prefix(1)).joined(separator: ",")
         let cluster = peers.enumerated().map { "m\($0.offset)=\($0.element)" }.joined(separator: ",")
-        process.arguments =
+        let command =
             launcher(member) + [
                 "etcd", "--name=m\(member)", "--data-dir=\(folder.appending(path: "m\(member)").path)",
                 "--listen-client-urls=\(clients)", "--advertise-client-urls=\(endpoints[member])",
                 "--listen-peer-urls=\(peers[member])", "--initial-advertise-peer-urls=\(peers[member])",
                 "--initial-cluster=\(cluster)", "--log-level=error", "--logger=zap",
             ] + options
-        if !FileManager.default.fileExists(atPath: log.path) { try Data().write(to: log) }
-        let output = try FileHandle(forWritingTo: log)
-        process.standardOutput = output
-        process.standardError = output
-        try process.run()
+        let process = try await RunningProgram(command, printing: .log(log))
         members.withLock { members in
             if member < members.count { members[member] = process } else { members.append(process) }
         }
@@ -90,8 +82,7 @@ public final class EtcdServer: Sendable {
     /// Sends a member a signal: SIGKILL, SIGSTOP or SIGCONT.
     public func send(_ signal: Int32, to member: Int) {
         let process = members.withLock { $0[member] }
-        if process.isRunning { kill(process.processIdentifier, signal) }
-        if signal == SIGKILL { process.waitUntilExit() }
+        if signal == SIGKILL { process.destroy() } else { process.send(signal) }
     }
 
     /// On which a member listens: for clients, and for the others.
@@ -126,12 +117,9 @@ public final class EtcdServer: Sendable {
     }
 
     private static func untilServing(_ endpoint: String, _ log: URL) async throws {
-        let end = ContinuousClock.now + .seconds(30)
-        while ContinuousClock.now < end {
-            if answer(to: "GET /health HTTP/1.0\r\n\r\n", at: port(of: endpoint)).contains("true") { return }
-            try await Task.sleep(for: .milliseconds(20))
+        try await eventually("etcd serves: \((try? String(contentsOf: log, encoding: .utf8)) ?? "")") {
+            answer(to: "GET /health HTTP/1.0\r\n\r\n", at: port(of: endpoint)).contains("true")
         }
-        throw Fault(description: "etcd does not serve: \((try? String(contentsOf: log, encoding: .utf8)) ?? "")")
     }
 
     /// What a member says, if anything.

@@ -3,6 +3,7 @@
 public import Foundation
 internal import Synchronization
 internal import TestEtcd
+internal import TestTools
 
 /// A PostgreSQL of a test's own: on a free port of 127.0.0.1, with its data in a temporary folder, gone with this object.
 public final class PostgresServer: Sendable {
@@ -24,8 +25,10 @@ public final class PostgresServer: Sendable {
     public let port: Int
     public let folder: URL
     private let options: [String]
-    private let server = Mutex<Process?>(nil)
-    private let poolers = Mutex<[Process]>([])
+    private let server = Mutex<RunningProgram?>(nil)
+    private let poolers = Mutex<[RunningProgram]>([])
+    /// The server's processes that were sent SIGSTOP.
+    private let stopped = Mutex<[Int32]>([])
 
     /// Returns once the server accepts connections.
     ///
@@ -65,10 +68,8 @@ public final class PostgresServer: Sendable {
         let settings = try String(contentsOf: folder.appending(path: file), encoding: .utf8)
         try write(settings + "recovery_target_time = '\(time)'\nrecovery_target_action = promote\n", to: file)
         try await start()
-        let end = ContinuousClock.now + .seconds(60)
-        while try execute("select pg_is_in_recovery()") != "f" {
-            guard ContinuousClock.now < end else { throw failure }
-            try await Task.sleep(for: .milliseconds(50))
+        try await eventually("the end of the recovery: \(logText)") {
+            try await execute("select pg_is_in_recovery()") == "f"
         }
     }
 
@@ -80,16 +81,11 @@ public final class PostgresServer: Sendable {
 
     /// Ends the server and deletes its data, for who leaves the program without letting go of this object.
     public func end() {
-        for pooler in poolers.withLock({ $0 }) where pooler.isRunning {
-            kill(pooler.processIdentifier, SIGKILL)
-            pooler.waitUntilExit()
-        }
-        if let process = server.withLock({ $0 }), process.isRunning {
-            send(SIGCONT)
-            // The immediate shutdown, which frees the shared memory.
-            kill(process.processIdentifier, SIGQUIT)
-            process.waitUntilExit()
-        }
+        for pooler in poolers.withLock({ $0 }) { pooler.destroy() }
+        for pid in stopped.withLock({ $0 }) { kill(pid, SIGCONT) }
+        stopped.withLock { $0 = [] }
+        // The immediate shutdown, which frees the shared memory.
+        server.withLock { $0 }?.destroy(with: SIGQUIT)
         try? FileManager.default.removeItem(at: folder)
     }
 
@@ -98,21 +94,21 @@ public final class PostgresServer: Sendable {
         try await untilServing(on: port) {
             // It refuses to start while processes of a killed server remain.
             guard server.withLock({ $0?.isRunning != true }) else { return }
-            let process = try launch([program("postgres"), "-D", "data"] + options)
+            let process = try await launch([program("postgres"), "-D", "data"] + options)
             server.withLock { $0 = process }
         }
     }
 
     /// Sends all of the server's processes a signal: SIGKILL, SIGSTOP or SIGCONT.
-    public func send(_ signal: Int32) {
+    public func send(_ signal: Int32) async {
         guard let process = server.withLock({ $0 }), process.isRunning else { return }
-        let parent = process.processIdentifier
         // So that it starts no more.
-        kill(parent, SIGSTOP)
-        let children = (try? output(of: ["pgrep", "-P", "\(parent)"])) ?? ""
-        for child in children.split(separator: "\n").compactMap({ Int32($0) }) { kill(child, signal) }
-        kill(parent, signal)
-        if signal == SIGKILL { process.waitUntilExit() }
+        process.send(SIGSTOP)
+        let children = (try? await RunningProgram.output(of: ["pgrep", "-P", "\(process.pid)"])) ?? ""
+        let all = children.split(separator: "\n").compactMap { Int32($0) } + [process.pid]
+        for pid in all { kill(pid, signal) }
+        stopped.withLock { $0 = signal == SIGSTOP ? all : [] }
+        if signal == SIGKILL { _ = try? await process.end() }
     }
 
     /// Starts a PgBouncer in transaction mode, with two connections to the server.
@@ -128,7 +124,7 @@ public final class PostgresServer: Sendable {
             "server_reset_query_always = 1",
         ]
         try write(settings.joined(separator: "\n") + "\n", to: "pooler.ini")
-        let process = try launch([Self.pooler ?? "pgbouncer", "pooler.ini"])
+        let process = try await launch([Self.pooler ?? "pgbouncer", "pooler.ini"])
         poolers.withLock { $0.append(process) }
         try await untilServing(on: own) {}
         return own
@@ -136,31 +132,20 @@ public final class PostgresServer: Sendable {
 
     /// Runs SQL as an operator would.
     @discardableResult
-    public func execute(_ sql: String, in database: String = "postgres") throws -> String {
-        try output(of: [program("psql"), "-XAtq", "-c", sql, address(of: database)])
+    public func execute(_ sql: String, in database: String = "postgres") async throws -> String {
+        try await RunningProgram.output(of: [program("psql"), "-XAtq", "-c", sql, address(of: database)])
     }
 
     /// Streams the log to a client that the server takes for a standby.
-    public func attachStandby() throws {
+    public func attachStandby() async throws {
         let source = address() + "?application_name=standby"
-        let process = try launch([program("pg_receivewal"), "--no-loop", "--synchronous", "-D", ".", "-d", source])
+        let process = try await launch([
+            program("pg_receivewal"), "--no-loop", "--synchronous", "-D", ".", "-d", source,
+        ])
         poolers.withLock { $0.append(process) }
     }
 
     public func program(_ name: String) -> String { "\(Self.programs ?? "")/\(name)" }
-
-    /// Runs a command, and returns what it prints.
-    public func output(of command: [String]) throws -> String {
-        let (process, pipe) = (Process(), Pipe())
-        process.executableURL = URL(filePath: "/usr/bin/env")
-        process.arguments = command
-        (process.standardOutput, process.standardError) = (pipe, pipe)
-        try process.run()
-        let text = String(decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.waitUntilExit()
-        guard process.terminationStatus == 0 else { throw Fault(description: "\(command[0]): \(text)") }
-        return text.trimmingCharacters(in: .newlines)
-    }
 }
 
 // MARK: - Its processes and files
@@ -184,9 +169,7 @@ extension PostgresServer {
     }
 
     private var log: URL { folder.appending(path: "log") }
-    private var failure: Fault {
-        Fault(description: "PostgreSQL does not serve: \((try? String(contentsOf: log, encoding: .utf8)) ?? "")")
-    }
+    private var logText: String { (try? String(contentsOf: log, encoding: .utf8)) ?? "" }
 
     private func write(_ text: String, to name: String) throws {
         try Data(text.utf8).write(to: folder.appending(path: name))
@@ -200,36 +183,25 @@ extension PostgresServer {
         }
     }
 
-    private func launch(_ command: [String]) throws -> Process {
-        let process = Process()
-        process.executableURL = URL(filePath: "/bin/sh")
+    private func launch(_ command: [String]) async throws -> RunningProgram {
         let change = Self.user.map { ["setpriv", "--reuid=\($0)", "--regid=65534", "--clear-groups"] } ?? []
-        process.arguments = ["-c", #"cd "$0" && exec "$@" >> log 2>&1"#, folder.path] + change + command
-        try process.run()
-        return process
+        let inFolder = ["/bin/sh", "-c", #"cd "$0" && exec "$@""#, folder.path]
+        return try await RunningProgram(inFolder + change + command, printing: .log(log))
     }
 
-    @discardableResult
-    private func status(of command: [String]) async throws -> Int32 {
-        let process = try launch(command)
-        while process.isRunning { try await Task.sleep(for: .milliseconds(5)) }
-        return process.terminationStatus
-    }
+    private func status(of command: [String]) async throws -> Int32 { try await launch(command).end().status }
 
     private func run(_ name: String, _ arguments: String...) async throws {
-        guard try await status(of: [program(name)] + arguments) == 0 else { throw failure }
+        guard try await status(of: [program(name)] + arguments) == 0 else {
+            throw Fault(description: "\(name): \(logText)")
+        }
     }
 
-    private func untilServing(on port: Int, _ launch: () throws -> Void) async throws {
-        let end = ContinuousClock.now + .seconds(60)
-        while ContinuousClock.now < end {
-            try launch()
-            try await Task.sleep(for: .milliseconds(50))
-            let question = [
-                program("pg_isready"), "-q", "-h", "127.0.0.1", "-p", "\(port)", "-U", "hub", "-d", "postgres",
-            ]
-            if try await status(of: question) == 0 { return }
+    private func untilServing(on port: Int, _ launch: () async throws -> Void) async throws {
+        let question = [program("pg_isready"), "-q", "-h", "127.0.0.1", "-p", "\(port)", "-U", "hub", "-d", "postgres"]
+        try await eventually("PostgreSQL serves: \(logText)") {
+            try await launch()
+            return try await status(of: question) == 0
         }
-        throw failure
     }
 }

@@ -2,12 +2,18 @@
 
 internal import Foundation
 internal import Synchronization
+internal import TestTools
 public import Testing
 
 /// Something beside Swift that a test needs. The advice names Debian's packages.
 public struct Need: Sendable {
-    let isMet: Bool
+    let isMet: @Sendable () async -> Bool
     let advice: String
+
+    private init(isMet: Bool, advice: String) { self.init(advice: advice) { isMet } }
+    private init(advice: String, isMet: @escaping @Sendable () async -> Bool) {
+        (self.advice, self.isMet) = (advice, isMet)
+    }
 
     public static let etcd = Need(isMet: isInPath("etcd"), advice: "install etcd-server")
     public static let postgres = Need(
@@ -15,7 +21,9 @@ public struct Need: Sendable {
     public static let pgbouncer = Need(isMet: isInPath("pgbouncer", or: ["/usr/sbin"]), advice: "install pgbouncer")
     public static let python = Need(isMet: isInPath("python3"), advice: "install python3")
     public static let nodeJS = Need(isMet: isInPath("node"), advice: "install nodejs")
-    public static let openSSL = Need(isMet: openSSLVersion.hasPrefix("OpenSSL 3"), advice: "install openssl 3")
+    public static let openSSL = Need(advice: "install openssl 3") {
+        (try? await RunningProgram.output(of: ["openssl", "version"]))?.hasPrefix("OpenSSL 3") == true
+    }
     public static let postgresTrait = Need(isMet: hasPostgres, advice: "install libpq-dev and pass --traits Postgres")
     public static let sqliteTrait = Need(isMet: hasSQLite, advice: "install libsqlite3-dev and pass --traits SQLite")
 
@@ -39,14 +47,6 @@ public struct Need: Sendable {
         let path = (ProcessInfo.processInfo.environment["PATH"] ?? "").components(separatedBy: ":")
         return (path + others).contains { FileManager.default.isExecutableFile(atPath: "\($0)/\(program)") }
     }
-
-    private static var openSSLVersion: String {
-        let (process, output) = (Process(), Pipe())
-        (process.executableURL, process.arguments) = (URL(filePath: "/usr/bin/env"), ["openssl", "version"])
-        process.standardOutput = output
-        guard isInPath("openssl"), (try? process.run()) != nil else { return "" }
-        return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-    }
 }
 
 /// Skips a test or a suite whose needs are not met, and lists it when the run ends, where people look.
@@ -57,7 +57,9 @@ public struct Needs: TestTrait, SuiteTrait {
     private static let skipped = Mutex<[String: Set<String>]>([:])
 
     public func prepare(for test: Test) async throws {
-        let advice = needs.filter { !$0.isMet }.map(\.advice).joined(separator: "; ")
+        var missing: [String] = []
+        for need in needs where await !need.isMet() { missing.append(need.advice) }
+        let advice = missing.joined(separator: "; ")
         guard !advice.isEmpty else { return }
         let name = "\(test.sourceLocation.fileName): \(test.isSuite ? "all of " : "")\(test.displayName ?? test.name)"
         Self.skipped.withLock { skipped in

@@ -30,7 +30,7 @@ struct ConnectTests {
             try await nodes[1].whenReady()
             #expect(hubs[1].knownChild("ada") != nil, "it joined before it became ready")
             group.addTask { try await nodes[2].run() }
-            try await GuideCluster.until { hubs.allSatisfy { $0.members.count == 3 && $0.knownChild("ada") != nil } }
+            try await eventually { hubs.allSatisfy { $0.members.count == 3 && $0.knownChild("ada") != nil } }
             #expect(try await hubs[2].process("ada", as: Cart.self).contents == ["tea"])
         }
     }
@@ -43,7 +43,7 @@ struct ConnectTests {
             for node in nodes { group.addTask { try await node.run() } }
             let address = try await nodes[0].whenListening()
             try nodes[1].connect(to: address)
-            try await GuideCluster.until { nodes.allSatisfy { $0.members.count == 2 } }
+            try await eventually { nodes.allSatisfy { $0.members.count == 2 } }
         }
     }
 

@@ -18,7 +18,7 @@ root=$PWD
 package=.build/simulate
 mkdir -p "$package/Sources" "$package/Tests"
 for target in CSwiftRuntime HubCore HubWire HubSimulator phub-sim; do ln -sfn "$root/Sources/$target" "$package/Sources/$target"; done
-for target in TestDirectories TestSupport HubSimulatorTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
+for target in TestTools TestSupport HubSimulatorTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
 ln -sfn "$root/Simulation" "$package/Simulation"
 {
     printf '// swift-tools-version: 6.2\nimport PackageDescription\n'
@@ -30,6 +30,8 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
+        .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],
     targets: [
         .target(
@@ -49,9 +51,15 @@ let package = Package(
             name: "phub-sim",
             dependencies: ["HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
             swiftSettings: settings),
-        .target(name: "TestDirectories", path: "Tests/TestDirectories"),
         .target(
-            name: "TestSupport", dependencies: ["TestDirectories"], path: "Tests/TestSupport", swiftSettings: settings),
+            name: "TestTools",
+            dependencies: [
+                .product(name: "Subprocess", package: "swift-subprocess"),
+                .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
+            ],
+            path: "Tests/TestTools", swiftSettings: settings),
+        .target(
+            name: "TestSupport", dependencies: ["TestTools"], path: "Tests/TestSupport", swiftSettings: settings),
         .testTarget(
             name: "HubSimulatorTests",
             dependencies: [

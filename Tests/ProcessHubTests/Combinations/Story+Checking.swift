@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ProcessHub
+import TestSupport
 
 // What must hold after each step.
 
@@ -137,10 +138,10 @@ extension Story {
 
     /// Waits until there is no fault, and throws the one that remains.
     func until(_ fault: () throws -> String?) async throws {
-        let end = ContinuousClock.now + Self.patience
-        while let fault = try fault() {
-            try demand(ContinuousClock.now < end, fault)
-            try await Task.sleep(for: .milliseconds(20))
+        var last: String?
+        try await eventually("an end to this: \(last ?? "")", within: Self.patience / .seconds(1)) {
+            last = try fault()
+            return last == nil
         }
     }
 }

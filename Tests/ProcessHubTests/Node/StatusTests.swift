@@ -22,13 +22,10 @@ struct StatusTests {
     }
 
     /// A process that has ended.
-    private func deadProcess() throws -> Int32 {
-        let process = Process()
-        process.executableURL = URL(filePath: "/usr/bin/env")
-        process.arguments = ["true"]
-        try process.run()
-        process.waitUntilExit()
-        return process.processIdentifier
+    private func deadProcess() async throws -> Int32 {
+        let process = try await RunningProgram(["true"])
+        try await process.end()
+        return process.pid
     }
 
     private func remove() { try? FileManager.default.removeItem(atPath: directory.path) }
@@ -86,10 +83,10 @@ struct StatusTests {
     }
 
     @Test("a starting node removes only the files of dead processes with its name")
-    func sweep() throws {
+    func sweep() async throws {
         defer { remove() }
         try directory.prepare()
-        let (dead, living) = (try deadProcess(), getpid())
+        let (dead, living) = (try await deadProcess(), getpid())
         for (name, process) in [("a", dead), ("a", living), ("b", dead)] {
             let file = directory.file(of: NodeName(name), in: "c", process: process)
             try directory.write(status(name, process: process), to: file)

@@ -4,6 +4,7 @@ import HubCore
 import HubEtcd
 import HubTransport
 import TestEtcd
+import TestSupport
 import Testing
 
 @testable import ProcessHub
@@ -54,17 +55,15 @@ struct Cluster: Sendable {
 
     /// Waits until all hubs show the same children on the same hosts, these ids and no others, each with one.
     func agree(
-        on ids: Set<ChildID>, within seconds: Double = 30, sourceLocation: SourceLocation = #_sourceLocation
+        on ids: Set<ChildID>, within seconds: Double = 30, file: String = #fileID, line: Int = #line
     ) async throws {
-        try await eventually(
-            within: seconds,
-            {
-                let maps = hubs.map { hub in
-                    Dictionary(uniqueKeysWithValues: hub.knownChildren().map { ($0.id, $0.hosts) })
-                }
-                guard let first = maps.first, maps.allSatisfy({ $0 == first }) else { return false }
-                return Set(first.keys) == ids && first.values.allSatisfy { $0.count == 1 }
-            }, sourceLocation: sourceLocation)
+        try await eventually("the hubs agree", within: seconds, file: file, line: line) {
+            let maps = hubs.map { hub in
+                Dictionary(uniqueKeysWithValues: hub.knownChildren().map { ($0.id, $0.hosts) })
+            }
+            guard let first = maps.first, maps.allSatisfy({ $0 == first }) else { return false }
+            return Set(first.keys) == ids && first.values.allSatisfy { $0.count == 1 }
+        }
     }
 
     /// On how many nodes an instance of a child really runs.

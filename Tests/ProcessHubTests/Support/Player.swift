@@ -3,6 +3,7 @@
 import Distributed
 import ProcessHub
 import Synchronization
+import TestSupport
 import Testing
 
 /// A process that runs closures of the tests as its calls, its body and its `terminate`, on any node.

@@ -39,20 +39,6 @@ func testNode(_ name: NodeName, discovery: Discovery = .none) -> Node {
     Node(name: name, discovery: discovery, cluster: testCluster, callDeadline: patience, logger: quietLogger())
 }
 
-/// Waits for a condition, at most `seconds`.
-func eventually(
-    within seconds: Double = 120, _ condition: () async throws -> Bool,
-    sourceLocation: SourceLocation = #_sourceLocation
-) async throws {
-    let end = ContinuousClock.now + .seconds(seconds)
-    while ContinuousClock.now < end {
-        if try await condition() { return }
-        await Task.yield()
-        try await Task.sleep(for: .milliseconds(2))
-    }
-    Issue.record("the condition did not come true in \(seconds) s", sourceLocation: sourceLocation)
-}
-
 /// What a call fails with, if it fails with a ``HubError``.
 func failure<T>(_ body: () async throws -> T) async -> HubError? {
     do {

@@ -94,23 +94,23 @@ struct AnyInstantTests {
                     }
                 }
                 defer { load.cancel() }
-                try await GuideCluster.until { begun.lines.count > 12 }
+                try await eventually { begun.lines.count > 12 }
                 // The standby is asynchronous, so it is sure to have only what it has replayed.
                 let certain = 0..<begun.lines.count
-                let position = try primary.execute("select pg_current_wal_lsn()")
-                let time = try primary.execute("select clock_timestamp()")
+                let position = try await primary.execute("select pg_current_wal_lsn()")
+                let time = try await primary.execute("select clock_timestamp()")
                 let dump = primary.folder.appending(path: "dump").path
-                _ = try primary.output(of: [primary.program("pg_dump"), "-Fc", "-f", dump, primary.address()])
-                try await GuideCluster.until {
-                    try standby.execute("select pg_last_wal_replay_lsn() >= '\(position)'") == "t"
+                try await RunningProgram.output(of: [primary.program("pg_dump"), "-Fc", "-f", dump, primary.address()])
+                try await eventually {
+                    try await standby.execute("select pg_last_wal_replay_lsn() >= '\(position)'") == "t"
                 }
-                try standby.execute("select pg_promote()")
+                try await standby.execute("select pg_promote()")
                 load.cancel()
                 _ = await load.result
 
-                try primary.execute("create database restored")
+                try await primary.execute("create database restored")
                 let restored = primary.address(of: "restored")
-                _ = try primary.output(of: [primary.program("pg_restore"), "-1", "-d", restored, dump])
+                try await RunningProgram.output(of: [primary.program("pg_restore"), "-1", "-d", restored, dump])
                 try await recovered.recover(to: time)
                 // The copies have the old nodes' leases, which end by the database's clock.
                 if hasAuthority { try await Task.sleep(for: .seconds(5)) }

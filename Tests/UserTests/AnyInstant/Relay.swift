@@ -115,12 +115,12 @@ extension Relay {
         if route == .temporary {
             let runner = try await hub.start(Runner.self, id: id, restart: .temporary)
             try await runner.begin(token)
-            return try await GuideCluster.until { try await !runner.hasSends() }
+            return try await eventually { try await !runner.hasSends() }
         }
         if route == .runner { try await hub.start(Runner.self, id: id) }
         try await hub[Origin.self, "\(token % origins)"].begin(token)
         guard route == .runner else { return }
-        try await GuideCluster.until { try await hub[Goal.self, "goal"].tokens().contains(token) }
+        try await eventually { try await hub[Goal.self, "goal"].tokens().contains(token) }
         try await hub.stop(id)
     }
 

@@ -153,7 +153,7 @@ struct EntityReleaseTests {
             try await cluster.hub.stop("Basket:b")
             try await cluster.advance(by: .seconds(200))
             try await cluster.deploy { $0.processes = [Trolley.self] }
-            try await GuideCluster.until { book.lines.contains { $0.contains("2 stored entities of the kind Basket") } }
+            try await eventually { book.lines.contains { $0.contains("2 stored entities of the kind Basket") } }
         }
     }
 }

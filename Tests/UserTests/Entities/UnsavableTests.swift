@@ -96,14 +96,14 @@ struct UnsavableTests {
             let bush = cluster.hub[Bush.self, "a"]
             try await bush.growLater()
             try await cluster.advance(by: .seconds(10))
-            try await GuideCluster.until { try await cluster.hub.pending(of: "Bush:a").timers.first?.failures == 1 }
+            try await eventually { try await cluster.hub.pending(of: "Bush:a").timers.first?.failures == 1 }
             let timer = try await cluster.hub.pending(of: "Bush:a").timers.first
             #expect(timer?.lastError?.contains("nested") == true)
             #expect(try await bush.grow(to: 1) == 1)
             try await cluster.hub.stop("Bush:a")
 
             try await cluster.hub[Bush.self, "b"].tell(bush)
-            try await GuideCluster.until { try await cluster.hub.pending(of: "Bush:b").sends.first?.failures == 1 }
+            try await eventually { try await cluster.hub.pending(of: "Bush:b").sends.first?.failures == 1 }
             #expect(try await bush.grow(to: 1) == 1)
         }
     }

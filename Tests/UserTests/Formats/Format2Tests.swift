@@ -31,9 +31,11 @@ struct Format2Tests {
             let server = try await PostgresServer()
             defer { server.end() }
             let dump = kept.appending(path: "postgres.sql").path
-            _ = try server.output(of: [server.program("psql"), "-Xqv", "ON_ERROR_STOP=1", "-f", dump, server.address()])
+            try await RunningProgram.output(of: [
+                server.program("psql"), "-Xqv", "ON_ERROR_STOP=1", "-f", dump, server.address(),
+            ])
             // The writer's lease has run out, whatever this machine's clock says.
-            try server.execute("update process_hub_leases set expires = least(expires, now())")
+            try await server.execute("update process_hub_leases set expires = least(expires, now())")
             try await check(firstEvent: "7jmge6ff-1") {
                 $0.store = .postgres(server.address())
                 $0.authority = .postgres(server.address())
@@ -54,7 +56,7 @@ struct Format2Tests {
             let hub = hubs[0]
             if let backup { #expect(try await hub.restoreBackup(from: kept.appending(path: backup).path) == 3) }
             // No call is needed for a timer to wake its process, or for sends to go on.
-            try await GuideCluster.until { Set(arrivals.lines) == ["overdue", "under way", "queued"] }
+            try await eventually { Set(arrivals.lines) == ["overdue", "under way", "queued"] }
             #expect(try await hub.process("sleeper", as: Chronicle.self).read() == ["dreams", "overdue"])
             let inbox = try await hub.process("reader", as: Chronicle.self).read()
             #expect(inbox == ["inbox", "delivered", "under way", "queued"])

@@ -68,7 +68,7 @@ struct CallingOutsideServicesTests {
             cluster in
             let invoice = cluster.hub[OutsideServicesGuide.Invoice.self, "i"]
             try await invoice.pay(900)
-            try await GuideCluster.until { try await invoice.status() == .paid(receipt: "900 cents") }
+            try await eventually { try await invoice.status() == .paid(receipt: "900 cents") }
         }
     }
 }

@@ -39,7 +39,7 @@ struct ConfiguringTheHubTests {
             $0.synchronization = .gossip(fanout: 3, interval: .seconds(15))
         }
         try await GuideCluster.run(["a"], hub: ConfiguringTheHubGuide.hub) { hubs in
-            try await GuideCluster.until { hubs[0].knownChild("lost-and-found")?.host != nil }
+            try await eventually { hubs[0].knownChild("lost-and-found")?.host != nil }
         }
     }
 }

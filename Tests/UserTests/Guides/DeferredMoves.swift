@@ -26,7 +26,7 @@ struct DeferredMoveTests {
             for (game, end) in zip(games, [{ try await games[0].endRound() }, { try await games[1].hurry() }]) {
                 #expect(try cluster.host(of: game.id.child) == "a")
                 try await end()
-                try await GuideCluster.until { (try? cluster.host(of: game.id.child)) == "b" }
+                try await eventually { (try? cluster.host(of: game.id.child)) == "b" }
             }
             #expect(try cluster.host(of: games[2].id.child) == "a")
             await source.shutDown(deadline: .seconds(6))

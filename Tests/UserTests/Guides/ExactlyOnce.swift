@@ -104,14 +104,14 @@ struct ExactlyOnceGuideTests {
             let two = cluster.hub[ExactlyOnceGuide.Account.self, "two"]
             for _ in 0..<2 { #expect(try await ExactlyOnceGuide.withdraw(from: one, for: .init(id: "r")) == 400) }
             try await one.transfer(50, to: two)
-            try await GuideCluster.until { try await two.withdraw(0) == 550 }
+            try await eventually { try await two.withdraw(0) == 550 }
             #expect(try await ExactlyOnceGuide.Account.withdraw(from: two, key: "k", firstTried: Date()) == 450)
 
             let stock = cluster.hub[ExactlyOnceGuide.Stock.self, "stock"]
             let order = cluster.hub[ExactlyOnceGuide.Order.self, "order"]
             try await order.place()
-            try await GuideCluster.until { try await order.look() == .declined }
-            try await GuideCluster.until { try await stock.count() == 1 }
+            try await eventually { try await order.look() == .declined }
+            try await eventually { try await stock.count() == 1 }
             try await ExactlyOnceGuide.retryAll(in: cluster.hub)
         }
     }

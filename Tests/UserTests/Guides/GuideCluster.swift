@@ -3,6 +3,7 @@
 import Logging
 import ProcessHub
 import TestEtcd
+import TestSupport
 import Testing
 
 /// A small cluster in this process, for the code of the guides.
@@ -26,20 +27,9 @@ enum GuideCluster {
             defer { for hub in hubs { hub.node.leave() } }
             for hub in hubs {
                 try await hub.whenReady()
-                try await until { hub.members.count == hubs.count }
+                try await eventually { hub.members.count == hubs.count }
             }
             try await body(hubs)
-        }
-    }
-
-    /// Waits until a condition holds, for at most two minutes.
-    static func until(
-        sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool
-    ) async throws {
-        let end = ContinuousClock.now + .seconds(120)
-        while try await !condition() {
-            try #require(ContinuousClock.now < end, "the condition never held", sourceLocation: sourceLocation)
-            try await Task.sleep(for: .milliseconds(10))
         }
     }
 }

@@ -86,7 +86,7 @@ struct HandingOffStateTests {
             for program in programs { group.addTask { try await program.run() } }
             for node in nodes {
                 try await node.whenReady()
-                try await GuideCluster.until { node.members.count == count }
+                try await eventually { node.members.count == count }
             }
             for program in programs { await program.triggerGracefulShutdown() }
             try await group.waitForAll()

@@ -53,7 +53,7 @@ struct LargeClustersTests {
     func gossip() async throws {
         try await GuideCluster.run(["a", "b", "c", "d"], hub: hub) { hubs in
             try await hubs[0].start(LargeClustersGuide.Cart.self, id: "c-1")
-            for hub in hubs { try await GuideCluster.until { hub.knownChild("c-1")?.hosts.count == 1 } }
+            for hub in hubs { try await eventually { hub.knownChild("c-1")?.hosts.count == 1 } }
             for (place, hub) in hubs.enumerated() {
                 let cart = try hub.process("c-1", as: LargeClustersGuide.Cart.self)
                 #expect(try await cart.add("tea") == place + 1)

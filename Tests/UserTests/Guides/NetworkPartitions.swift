@@ -44,7 +44,7 @@ struct NetworkPartitionsTests {
             #expect(try await cart.add("tea") == 1)
             hubs[2].node.leave()
             hubs[1].node.leave()
-            try await GuideCluster.until { hubs[0].members.count == 1 }
+            try await eventually { hubs[0].members.count == 1 }
             #expect(!hubs[0].isPartitioned)
             #expect(try await cart.add("milk") == 2)
         }

@@ -74,12 +74,12 @@ struct ReplicatingProcessesTests {
             let replicas = try hubs[0].replicas("c-1", as: Cart.self)
             #expect(replicas.map(\.role) == [.active, .passive])
             #expect(replicas[0].node == hubs[0].knownChild("c-1")?.host?.node)
-            try await GuideCluster.until { (try? await replicas[1].call { try await $0.count }) == 2 }
+            try await eventually { (try? await replicas[1].call { try await $0.count }) == 2 }
             await #expect { try await replicas[1].call { try await $0.add("honey") } } throws: {
                 ($0 as? HubError)?.code == .notActive && ($0 as? HubError)?.outcome == .notExecuted
             }
             for hub in hubs {
-                try await GuideCluster.until { hub.knownChild("c-1") != nil }
+                try await eventually { hub.knownChild("c-1") != nil }
                 let own = try hub.process("c-1", as: Cart.self)
                 #expect(try await own.read { try await $0.count }.value == 2, "\(hub.node.name)")
             }
@@ -102,12 +102,12 @@ struct ReplicatingProcessesTests {
             }
         } body: { hubs in
             _ = try await hubs[0].start(Lobby.self, id: "l-1")
-            try await GuideCluster.until { Lobby.told.withLock { $0.count } == 3 }
+            try await eventually { Lobby.told.withLock { $0.count } == 3 }
             #expect(Lobby.told.withLock { $0.values.allSatisfy { $0 == .active } })
             let replicas = try hubs[1].replicas("l-1", as: Lobby.self)
             #expect(Set(replicas.map(\.node)) == ["x", "y", "z"])
             for replica in replicas {
-                try await GuideCluster.until { (try? await replica.call { try await $0.greet() }) == replica.node }
+                try await eventually { (try? await replica.call { try await $0.greet() }) == replica.node }
             }
         }
     }

@@ -60,7 +60,7 @@ struct RollingDeploysTests {
             }
             let start = ContinuousClock.now
             hubs[0].node.leave()
-            try await GuideCluster.until { hubs[1].members.count == 1 }
+            try await eventually { hubs[1].members.count == 1 }
             #expect(ContinuousClock.now - start < .seconds(26))
         }
     }

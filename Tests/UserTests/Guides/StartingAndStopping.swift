@@ -113,7 +113,7 @@ struct StartingAndStoppingTests {
     func rooms() async throws {
         try await GuideCluster.run(["a", "b"], hub: StartingAndStoppingGuide.hub) { hubs in
             // The first node may have started it alone. A restart that meets its move is answered by that move.
-            try await GuideCluster.until {
+            try await eventually {
                 guard let host = hubs[0].knownChild("lobby")?.host else { return false }
                 return hubs.allSatisfy { !$0.isLocked && $0.knownChild("lobby")?.host == host }
             }
@@ -121,18 +121,18 @@ struct StartingAndStoppingTests {
             #expect(try await hubs[1].process("lobby", as: Room.self).seats == 99)
             let first = try #require(hubs[0].knownChild("lobby")?.host?.epoch)
             try await StartingAndStoppingGuide.restart(in: hubs[1])
-            try await GuideCluster.until { hubs[0].knownChild("lobby")?.host?.epoch ?? first > first }
+            try await eventually { hubs[0].knownChild("lobby")?.host?.epoch ?? first > first }
             #expect(try await StartingAndStoppingGuide.make("lobby", in: hubs[0]).seats == 100)
             try await hubs[1].stop("lobby")
             try await StartingAndStoppingGuide.one(hubs[1])
             #expect(try await StartingAndStoppingGuide.many(in: hubs[0]).status == .ok)
             _ = try await StartingAndStoppingGuide.make("annex", in: hubs[0])
             // What one node started, others see a moment later.
-            try await GuideCluster.until {
+            try await eventually {
                 hubs.allSatisfy { $0.knownChild("annex") != nil && $0.knownChild("room-1") != nil }
             }
             try await hubs[1].process("room-1", as: Room.self).close()
-            try await GuideCluster.until { hubs[0].knownChild("annex") == nil && hubs[0].knownChild("room-1") == nil }
+            try await eventually { hubs[0].knownChild("annex") == nil && hubs[0].knownChild("room-1") == nil }
         }
     }
 }

@@ -52,7 +52,7 @@ struct UsingEtcdTests {
         }
         try await GuideCluster.run(["a", "b"], hub: make) { hubs in
             for id in ids.dropFirst() {
-                try await GuideCluster.until { hubs[1].knownChild(id)?.host != nil }
+                try await eventually { hubs[1].knownChild(id)?.host != nil }
                 #expect(try await hubs[1].process(id, as: Invoice.self).add("another") == 2)
             }
             #expect(hubs[1].knownChild(ids[0]) == nil)

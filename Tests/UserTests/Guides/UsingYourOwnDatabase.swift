@@ -85,7 +85,7 @@ struct OwnDatabaseTests {
             #expect(try await brief.add("a line") == 1)
             // The next call comes while it saves itself.
             async let slept: Void = cluster.advance(by: .seconds(60))
-            try await GuideCluster.until { await database.saves == 1 }
+            try await eventually { await database.saves == 1 }
             #expect(try await brief.add("a line") == 2)
             try await slept
             let order = try cluster.hub.process("o-2", as: Order.self, orStart: .init())

@@ -33,7 +33,7 @@ struct ClusterHandoffTests {
             nodes[0].leave()
             async let first = handoffs[1].available.first { _ in true }
             async let second = handoffs[2].available.first { _ in true }
-            try await GuideCluster.until { try await handoffs[1].waiting().contains { $0.claimant != nil } }
+            try await eventually { try await handoffs[1].waiting().contains { $0.claimant != nil } }
             try await handoffs[1].leave("rooms of b")
             let items = await [first, second].compactMap(\.self)
             #expect(Set(items.map(\.data)) == ["rooms of a", "rooms of b"])
@@ -127,7 +127,7 @@ struct ClusterHandoffTests {
             try await handoffs[1].leave(["tea"])
             let group = ServiceGroup(services: [Shop(handoff: handoffs[0])], logger: GuideCluster.logger)
             async let end: Void = group.run()
-            try await GuideCluster.until { try await handoffs[1].waiting().isEmpty }
+            try await eventually { try await handoffs[1].waiting().isEmpty }
             await group.triggerGracefulShutdown()
             try await end
             #expect(try await handoffs[1].claimAll().map(\.data) == [["own", "tea"]])

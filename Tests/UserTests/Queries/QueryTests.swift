@@ -39,7 +39,9 @@ struct QueryTests {
     /// Changes entities through one node, and asks through another.
     ///
     /// - Parameter meddle: runs between the changes and the queries of each round.
-    private func compare(in cluster: TestCluster, queries: Int, meddle: (Int) throws -> Void = { _ in }) async throws {
+    private func compare(in cluster: TestCluster, queries: Int, meddle: (Int) async throws -> Void = { _ in })
+        async throws
+    {
         var (chance, model) = (Dice(state: UInt64(Self.rounds)), [String: Sample]())
         let keys = ["", " ", "a b:c", "🦀", "'", "\u{10FFFF}"] + (0..<min(8 * Self.rounds, 100)).map(String.init)
         for round in 0..<Self.rounds {
@@ -56,7 +58,7 @@ struct QueryTests {
                     model[key] = sample
                 }
             }
-            try meddle(round)
+            try await meddle(round)
             for _ in 0..<queries { try await check(RandomQuery(in: cluster.hub(on: "a"), by: &chance), model) }
         }
     }
@@ -100,17 +102,17 @@ struct QueryTests {
                 try await compare(in: cluster, queries: 25) { round in
                     let some = "part = 'state' and random() < 0.3"
                     if round % 2 == 1 {
-                        try server.execute("update process_hub_records set value = value where \(some)")
+                        try await server.execute("update process_hub_records set value = value where \(some)")
                     }
                 }
                 let count = try await cluster.hub.query(Sampled.self).count()
-                try await GuideCluster.until {
-                    try server.execute("select count(fields), count(*) from process_hub_entities")
+                try await eventually {
+                    try await server.execute("select count(fields), count(*) from process_hub_entities")
                         == "\(count)|\(count)"
                 }
                 let entries = "select sum(length(entries) - length(replace(convert_from(entries, 'UTF8'), ' ', '')))"
                 #expect(
-                    try server.execute("\(entries) from process_hub_records")
+                    try await server.execute("\(entries) from process_hub_records")
                         == server.execute("select count(*) from process_hub_entries"))
             }
         #endif

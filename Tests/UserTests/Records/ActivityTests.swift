@@ -106,7 +106,7 @@ struct ActivityTests {
     }
 
     private func answers(of checkout: Checkout, count: Int = 1) async throws -> [String] {
-        try await GuideCluster.until { try await checkout.answers().count >= count }
+        try await eventually { try await checkout.answers().count >= count }
         return try await checkout.answers()
     }
 
@@ -127,7 +127,7 @@ struct ActivityTests {
         provider.set(isAway: true)
         try await run { cluster, checkout in
             let key = try await checkout.payUnheard(9)
-            try await GuideCluster.until {
+            try await eventually {
                 try await cluster.hub.pending(of: checkout.id.child).activities.first?.nextAttempt != nil
             }
             try await cluster.advance(by: .seconds(60))
@@ -136,13 +136,13 @@ struct ActivityTests {
             #expect(pending.sendCount == 0 && pending.activityCount == 1)
             #expect(pending.activities.first?.lastError?.contains("Away") == true)
             try await cluster.advance(by: .seconds(1_800))
-            try await GuideCluster.until { try await !cluster.hub.deadLetters().isEmpty }
+            try await eventually { try await !cluster.hub.deadLetters().isEmpty }
             let letter = try #require(try await cluster.hub.deadLetters().first)
             #expect(letter.failed.activityKey == key && letter.failed.outcome == .unknown && letter.needsForce)
             #expect(try letter.failed.arguments(Debit.self).cents == 9)
             provider.set()
             try await cluster.hub.retry(deadLetter: letter.id, force: true)
-            try await GuideCluster.until { provider.keys.count == 4 }
+            try await eventually { provider.keys.count == 4 }
             #expect(Set(provider.keys) == [key])
         }
     }
@@ -158,7 +158,7 @@ struct ActivityTests {
             try await cluster.advance(by: .seconds(4))
             #expect(throws: HubError.self) { try cluster.host(of: others[4].id.child) }
             provider.set()
-            try await GuideCluster.until { provider.keys.count == 5 }
+            try await eventually { provider.keys.count == 5 }
             for other in others { #expect(try await answers(of: other) == ["1"]) }
             #expect(provider.mostAtOnce == 2 && provider.keys.count == 5)
         }
@@ -170,14 +170,14 @@ struct ActivityTests {
         try await run(nodes: 2) { cluster, checkout in
             let cancelled = try await checkout.pay(1)
             _ = try await checkout.payOnce()
-            try await GuideCluster.until { provider.keys.count == 2 }
+            try await eventually { provider.keys.count == 2 }
             try await checkout.cancel(cancelled)
             #expect(try await answers(of: checkout) == ["unknown"])
             let host = try cluster.host(of: checkout.id.child)
             let node = try cluster.hub(on: host).node
             try await cluster.hub.move(checkout.id.child, to: host == "a" ? "b" : "a")
             async let left: Void = cluster.leave(host)
-            try await GuideCluster.until {
+            try await eventually {
                 cluster.hub.members.contains { $0.name == node.name && $0.service == .draining }
             }
             provider.set()
@@ -191,14 +191,14 @@ struct ActivityTests {
         provider.set(isSlow: true)
         try await run(nodes: 2) { cluster, checkout in
             let keys = [try await checkout.payOnce(), try await checkout.pay(9)]
-            try await GuideCluster.until { provider.keys.count == 2 }
+            try await eventually { provider.keys.count == 2 }
             try await cluster.crash(try cluster.host(of: checkout.id.child))
             provider.set()
             try await cluster.advance(by: .seconds(15))
             #expect(try await answers(of: checkout) == ["unknown"])
             try await cluster.hub.stop(checkout.id.child)
             try await cluster.advance(by: .seconds(600))
-            try await GuideCluster.until { provider.keys.count == 3 }
+            try await eventually { provider.keys.count == 3 }
             #expect(provider.keys.sorted() == (keys + [keys[1]]).sorted())
             #expect(try await checkout.answers().isEmpty)
         }
@@ -212,10 +212,10 @@ struct ActivityTests {
             await #expect(throws: (any Error).self) { try await checkout.ask(other, deadline: .zero) }
             try await checkout.ask(other, deadline: .seconds(90))
             try await cluster.advance(by: .seconds(60))
-            try await GuideCluster.until { try await !cluster.hub.deadLetters().isEmpty }
+            try await eventually { try await !cluster.hub.deadLetters().isEmpty }
             provider.set()
             try await cluster.hub.retry(deadLetter: try #require(try await cluster.hub.deadLetters().first).id)
-            try await GuideCluster.until { provider.keys.count == 11 }
+            try await eventually { provider.keys.count == 11 }
             #expect(Set(provider.keys).count == 1)
         }
     }

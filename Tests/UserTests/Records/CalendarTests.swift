@@ -99,7 +99,7 @@ struct CalendarTests {
         let log = Logbook()
         try await run(from: "2040-01-01T00:00:00Z", logger: log.logger) { cluster, digest in
             try await digest.loop(25)
-            try await GuideCluster.until {
+            try await eventually {
                 log.lines.contains { $0.contains("keeps setting itself") && $0.contains(digest.id.child.rawValue) }
             }
         }

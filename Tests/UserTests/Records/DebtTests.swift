@@ -86,7 +86,7 @@ distributed actor Dud: HubProcess {
     init(_: NoArguments, actorSystem: HubActorSystem) async throws {
         self.actorSystem = actorSystem
         let log = try actorSystem.dependency(Logbook.self)
-        try await GuideCluster.until { !log.lines.isEmpty }
+        try await eventually { !log.lines.isEmpty }
         throw Kiosk.Shut(amount: 0)
     }
 }
@@ -106,7 +106,7 @@ extension TestCluster {
     }
 
     fileprivate func advance(until isDone: () async throws -> Bool) async throws {
-        try await GuideCluster.until {
+        try await eventually {
             try await advance(by: .seconds(5))
             return try await isDone()
         }
@@ -125,7 +125,7 @@ struct DebtTests {
 
             _ = try await cluster.kiosk("cart").take(7)
             #expect(try await withIdempotencyKey("out") { try await cluster.kiosk("cart").checkOut() } == [7])
-            try await GuideCluster.until { cluster.hub.knownChild("cart") == nil }
+            try await eventually { cluster.hub.knownChild("cart") == nil }
             #expect(cluster.hub.knownChildren().map(\.id).sorted() == ["payer", "shop"])
 
             try await cluster.cutPower(keeping)
@@ -147,7 +147,7 @@ struct DebtTests {
             let start = cluster.hub.start(
                 [Child(Kiosk.self, id: "payer"), Child(Dud.self, id: "dud")],
                 options: .init(deadline: .seconds(120), onFailure: .rollBack))
-            try await GuideCluster.until { cluster.hub.knownChild("payer") != nil }
+            try await eventually { cluster.hub.knownChild("payer") != nil }
             try await cluster.hub.process("payer", as: Kiosk.self).pay([1, 2, 3], to: cluster.kiosk("shop"))
             if keeping != .replicas { try await cluster.setStore(.slow(.milliseconds(100))) }
             log.add("paid")
@@ -200,12 +200,12 @@ struct DebtTests {
         try await keeping.run([Kiosk.self]) { cluster in
             _ = try await (cluster.kiosk("early").take(1), cluster.kiosk("late").take(2))
             _ = try await withIdempotencyKey("out") { try await cluster.kiosk("early").checkOut() }
-            try await GuideCluster.until { cluster.hub.knownChild("early") == nil }
+            try await eventually { cluster.hub.knownChild("early") == nil }
             try await cluster.settle()
             #expect(try await cluster.hub.backup(to: file) == 1)
             _ = try await cluster.kiosk("late").take(3)
             _ = try await withIdempotencyKey("out") { try await cluster.kiosk("late").checkOut() }
-            try await GuideCluster.until { cluster.hub.knownChild("late") == nil }
+            try await eventually { cluster.hub.knownChild("late") == nil }
             try await cluster.hub.restoreBackup(from: file, options: .init(existing: .overwrite))
             #expect(try await withIdempotencyKey("out") { try await cluster.kiosk("late").checkOut() } == [2])
         }
@@ -245,12 +245,12 @@ struct DebtTests {
             let host = try cluster.host(of: "payer")
             let stale = try cluster.hub(on: host).process("payer", as: Kiosk.self)
             let paying = Task { await hubError { try await stale.payAndHang(to: cluster.kiosk("shop")) } }
-            try await GuideCluster.until { log.lines == ["paid"] }
+            try await eventually { log.lines == ["paid"] }
             try await cluster.partition([host])
             #expect(await paying.value != nil)
             #expect(try await cluster.kiosk("payer").take(2) == 2)
             if byItself { _ = try await cluster.kiosk("payer").checkOut() } else { try await cluster.hub.stop("payer") }
-            try await GuideCluster.until { cluster.hub.knownChild("payer") == nil }
+            try await eventually { cluster.hub.knownChild("payer") == nil }
             try await cluster.heal()
             try await cluster.advance(by: .seconds(60))
             #expect(try await cluster.kiosk("shop").taken() == [1])
@@ -272,7 +272,7 @@ struct DebtTests {
             try await shop.shut(true)
             try await cutOff.process("payer", as: Kiosk.self).pay([9], to: shop)
             if byItself { _ = try await cluster.kiosk("payer").checkOut() } else { try await cluster.hub.stop("payer") }
-            try await GuideCluster.until { cluster.hub.knownChild("payer") == nil }
+            try await eventually { cluster.hub.knownChild("payer") == nil }
             try await cluster.heal()
             try await cluster.advance { try await cluster.hub.deadLetters().count == 1 }
             try await shop.shut(false)
@@ -316,7 +316,7 @@ struct DebtTests {
             )
             try await shop.shut(false)
             try await withIdempotencyKey("k") { try await payer.pay([1], to: shop) }
-            try await GuideCluster.until { try await shop.taken() == [1] }
+            try await eventually { try await shop.taken() == [1] }
             try await cluster.advance(by: .seconds(86_400))
             #expect(cluster.hub.knownChildren().isEmpty && log.lines.sorted() == ["payer", "shop"])
         }
@@ -332,9 +332,9 @@ struct DebtTests {
             try await cluster.failOver("order")
             try await order.askToShut(shop, peeks: false)
             await #expect(throws: (any Error).self) { try await order.askToShut(shop, peeks: true) }
-            try await GuideCluster.until { try await order.answers().count == 4 }
+            try await eventually { try await order.answers().count == 4 }
             try await order.ask([8], of: cluster.hub.process("nobody", as: Kiosk.self))
-            try await GuideCluster.until { try await order.answers().count == 5 }
+            try await eventually { try await order.answers().count == 5 }
             #expect(
                 try await order.answers() == [
                     "5 is number 1", "-1 is refused", "6 is number 2", "shut", "8 is notExecuted",
@@ -348,7 +348,7 @@ struct DebtTests {
         let log = Logbook()
         try await keeping.run([Kiosk.self], log: log) { cluster in
             try await cluster.kiosk("feed").pay(Array(1...100), to: cluster.hub.process("late", as: Kiosk.self))
-            try await GuideCluster.until { try await cluster.hub.deadLetters().count == 100 }
+            try await eventually { try await cluster.hub.deadLetters().count == 100 }
             #expect(log.lines.count == 100)
             try await cluster.cutPower(keeping)
             let (hub, letters) = (cluster.hub, try await cluster.hub.deadLetters())
@@ -364,7 +364,7 @@ struct DebtTests {
             #expect(
                 await hubError { try await hub.retry(deadLetter: letters[2].id, force: true) }?.code == .unknownProcess)
             #expect(try await hub.discard(deadLetter: letters[0].id))
-            try await GuideCluster.until { try await late.taken() == [3] }
+            try await eventually { try await late.taken() == [3] }
             #expect(try await hub.deadLetters().count == 98)
         }
     }
@@ -381,14 +381,14 @@ struct DebtTests {
                 try await payer.pay([1], to: shop)
             }
             var stuck: [StuckSend] = []
-            try await GuideCluster.until {
+            try await eventually {
                 stuck = await hub.stuckSends(atLeast: .zero)
                 return !stuck.isEmpty
             }
             #expect(stuck.map(\.sender) == ["payer"] && stuck[0].send.method == "hang()")
             try await hub.giveUp(send: stuck[0].send.id, of: "payer")
-            try await GuideCluster.until { (try? await shop.taken()) == [1] }
-            try await GuideCluster.until { (try? await hub.deadLetters().map(\.needsForce)) == [true] }
+            try await eventually { (try? await shop.taken()) == [1] }
+            try await eventually { (try? await hub.deadLetters().map(\.needsForce)) == [true] }
         }
     }
 }

@@ -122,7 +122,7 @@ struct ErasingTests {
             try await bob.move(to: "2 Oak Road")
             _ = try await withIdempotencyKey(marker) { try await ada.move(to: address) }
             try await ada.write(address, to: "nobody")
-            try await GuideCluster.until { try await hub.deadLetters().count == 1 }
+            try await eventually { try await hub.deadLetters().count == 1 }
             if life == .asleep { try await cluster.advance(by: .seconds(600)) }
             if life == .stopped { _ = try await withIdempotencyKey("out") { try await ada.leave() } }
             try await cluster.settle()
@@ -153,7 +153,7 @@ struct ErasingTests {
         try await run { cluster, store in
             let bob = cluster.hub[Tenant.self, "bob"]
             try await bob.ask("ada", toMoveTo: marker)
-            try await GuideCluster.until { try await bob.addresses == ["heard"] }
+            try await eventually { try await bob.addresses == ["heard"] }
             for key in ["ada", "bob"] { try await cluster.hub.erase(Tenant.self, key) }
             #expect(store.marked == [])
         }
@@ -166,7 +166,7 @@ struct ErasingTests {
             let ada = cluster.hub[Tenant.self, "ada"]
             try await ada.move(to: address)
             try await ada.write(address, to: "nobody")
-            try await GuideCluster.until { try await cluster.hub.deadLetters().count == 1 }
+            try await eventually { try await cluster.hub.deadLetters().count == 1 }
             for letter in try await cluster.hub.deadLetters() { try await cluster.hub.discard(deadLetter: letter.id) }
             try await cluster.hub.stop("Tenant:ada")
             try await cluster.settle()
@@ -185,7 +185,7 @@ struct ErasingTests {
             for (sender, receiver) in [("ann", "x"), ("bob", "y"), ("cid", "z")] as [(ChildID, ChildID)] {
                 try await hub.start(Kiosk.self, id: sender).pay([7], to: hub.process(receiver, as: Kiosk.self))
             }
-            try await GuideCluster.until { try await hub.deadLetters().count == 3 }
+            try await eventually { try await hub.deadLetters().count == 3 }
             for id in ["ann", "y"] as [ChildID] { try await hub.erase(id) }
 
             let letters = try await hub.deadLetters().sorted { $0.failed.sender.child < $1.failed.sender.child }
@@ -201,7 +201,7 @@ struct ErasingTests {
             }
             let receiver = try await hub.start(Kiosk.self, id: "z")
             try await hub.retry(deadLetter: letters[2].id, force: true)
-            try await GuideCluster.until { try await receiver.taken() == [7] }
+            try await eventually { try await receiver.taken() == [7] }
         }
     }
 
@@ -211,7 +211,7 @@ struct ErasingTests {
             let shop = try await cluster.hub.start(Kiosk.self, id: "shop")
             try await shop.shut(true)
             try await cluster.hub.start(Kiosk.self, id: "payer").pay([5], to: shop)
-            try await GuideCluster.until {
+            try await eventually {
                 let error = try await #require(throws: HubError.self) {
                     try await cluster.hub.erase("payer", deadline: .seconds(2))
                 }

@@ -59,7 +59,7 @@ struct ExactlyOnceTests {
                 if amount % 6 == 1 { try await cluster.move("one") }
                 if amount % 6 == 3 { try await cluster.failOver(amount < 6 ? "one" : "two") }
             }
-            try await GuideCluster.until { try await one.pending() == 0 }
+            try await eventually { try await one.pending() == 0 }
             #expect(try await two.credits() == Array(1...12))
             #expect(try await one.balance() + two.balance() == 200)
         }
@@ -72,7 +72,7 @@ struct ExactlyOnceTests {
             let two = try cluster.hub.process("two", as: Purse.self)
             try await one.pay(5, toNew: "two")
             try await one.pay(7, to: one)
-            try await GuideCluster.until { try await one.pending() == 0 }
+            try await eventually { try await one.pending() == 0 }
             #expect(cluster.hub.knownChild("two") != nil)
             #expect(try await [one.credits(), two.credits()] == [[7], [5]])
         }
@@ -88,7 +88,7 @@ struct ExactlyOnceTests {
             try await one.pay(-1, to: two)
             try await one.pay(2, to: two)
             try await one.pay(3, to: cluster.hub.process("nobody", as: Purse.self))
-            try await GuideCluster.until {
+            try await eventually {
                 try await cluster.advance(by: .seconds(60))
                 return try await one.pending() == 0 && log.lines.count >= 2
             }

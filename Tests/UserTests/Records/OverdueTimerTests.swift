@@ -45,11 +45,11 @@ struct OverdueTimerTests {
         } body: { cluster in
             for key in 1...8 {
                 try await cluster.hub[Latecomer.self, "\(key)"].queue()
-                try await GuideCluster.until { turnstile.state.withLock { $0.inside } >= min(key, 2) }
+                try await eventually { turnstile.state.withLock { $0.inside } >= min(key, 2) }
             }
             #expect(try await cluster.hub[Latecomer.self, "8"].passes == 0)
             turnstile.state.withLock { $0.isOpen = true }
-            try await GuideCluster.until { turnstile.state.withLock { $0.left } == 8 }
+            try await eventually { turnstile.state.withLock { $0.left } == 8 }
             #expect(turnstile.state.withLock { $0.most } == 2)
         }
     }

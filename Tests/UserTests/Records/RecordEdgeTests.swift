@@ -74,7 +74,7 @@ struct RecordEdgeTests {
             async let read = cluster.hub.process("child", as: Mayfly.self).events(after: .start).take(.max)
             try await cluster.settle()
             try await mother.hatch("child")
-            try await GuideCluster.until { try await cluster.hub.pending(of: "mother").sendCount == 0 }
+            try await eventually { try await cluster.hub.pending(of: "mother").sendCount == 0 }
             #expect(log.lines == ["lived"])
             #expect(try await read == [1, 2, 3])
         }
@@ -106,7 +106,7 @@ struct RecordEdgeTests {
             try await one.pay(-1, toNew: "two")
             try await cluster.advance(by: .seconds(10))
             try await cluster.hub.stop("one")
-            try await GuideCluster.until {
+            try await eventually {
                 try await cluster.advance(by: .seconds(60))
                 return !log.lines.isEmpty
             }
@@ -131,7 +131,7 @@ struct RecordEdgeTests {
             }
             // After a real second without a delivery, the heir takes the sends and the process ends.
             #expect([.deadlineExceeded, .processStopped, .unknownProcess].contains(late?.code))
-            try await GuideCluster.until {
+            try await eventually {
                 try await cluster.advance(by: .seconds(60))
                 let credits = try await cluster.hub.process("two", as: Purse.self).credits()
                 return cluster.hub.knownChild("one") == nil && credits.count >= 3
@@ -149,7 +149,7 @@ struct RecordEdgeTests {
             try await cluster.hub.start(Donor.self, id: "one", [-1, 1, 2, 3])
             try await cluster.settle()
             if crashes { try await cluster.failOver("one") } else { try await cluster.move("one") }
-            try await GuideCluster.until {
+            try await eventually {
                 try await cluster.advance(by: .seconds(60))
                 let credits = try await cluster.hub.process("two", as: Purse.self).credits()
                 return cluster.hub.knownChild("one") == nil && credits.count >= 3

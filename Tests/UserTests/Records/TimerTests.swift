@@ -69,7 +69,7 @@ struct TimerTests {
             #expect(cluster.hub.knownChild("a0") == nil)
             try await cluster.restartAll(crashing: true)
             try await cluster.advance(by: .seconds(7200))
-            try await GuideCluster.until { log.lines.count >= 12 }
+            try await eventually { log.lines.count >= 12 }
             try await cluster.advance(by: .seconds(7200))
             for number in 0..<12 { #expect(try await alarm(number).rings() == ["late"]) }
         }
@@ -91,7 +91,7 @@ struct TimerTests {
         } body: { hubs in
             let alarm = try await hubs[0].start(Alarm.self, id: "a")
             try await alarm.set("tick", every: .milliseconds(5))
-            try await GuideCluster.until { try await alarm.rings().count >= 3 }
+            try await eventually { try await alarm.rings().count >= 3 }
         }
     }
 
@@ -107,7 +107,7 @@ struct TimerTests {
             try await cluster.move("a")
             try await cluster.advance(by: .seconds(600))
             #expect(try await alarm.rings() == ["third"])
-            try await GuideCluster.until { log.lines.contains("timer x failed 3") }
+            try await eventually { log.lines.contains("timer x failed 3") }
             let calls = log.lines.filter { $0.hasPrefix("third") }
             #expect(calls.count == 4 && Set(calls).count == 1 && calls[0] != "third as nobody")
         }

@@ -93,7 +93,7 @@ struct DependencyTests {
         }
         try await node.run {
             for hub in hubs { try await hub.start(Notebook.self, id: ChildID(hub.id.rawValue)) }
-            try await GuideCluster.until { logs.allSatisfy { $0.lines.count == 2 } }
+            try await eventually { logs.allSatisfy { $0.lines.count == 2 } }
             #expect(logs.map(\.lines) == [["alter one", "runs one"], ["alter two", "runs two"]])
         }
         #expect(throws: HubError.self) { try Hook.dependency(Logbook.self) }

@@ -59,7 +59,7 @@ struct InterceptorTests {
                     } else {
                         try await notebook.write("x")
                     }
-                    try await GuideCluster.until { log.lines.count == 4 }
+                    try await eventually { log.lines.count == 4 }
                     let places = ["outer caller \(node)", "inner caller \(node)", "outer process a", "inner process a"]
                     #expect(log.take() == places.map { "\($0) test/n Notebook.write(_:) \(isCast)" })
                 }

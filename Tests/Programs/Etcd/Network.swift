@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Foundation
+internal import TestTools
 
 /// Cuts connections between programs on the loopback interface, with nftables. Each program runs in a group of its own, by which
 /// the connections are known that it makes.
@@ -11,13 +12,11 @@ struct Network: Sendable {
         var ports: [Int]
     }
 
-    struct Fault: Error { let rules: String }
-
     static func group(ofNode node: Int) -> Int { 50_000 + node }
     static func group(ofMember member: Int) -> Int { 50_003 + member }
 
     /// - Returns: `nil` unless this program has a network namespace of its own: the machine's rules are left alone.
-    init?() throws {
+    init?() async throws {
         #if os(Linux)
             let spaces = ["self", "\(getppid())"].compactMap {
                 try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\($0)/ns/net")
@@ -29,7 +28,7 @@ struct Network: Sendable {
         let marks = (Self.group(ofNode: 0)...Self.group(ofMember: 2)).map {
             "add rule inet faults marks ct state new meta skgid \($0) ct mark set \($0)"
         }
-        try apply(
+        try await apply(
             [
                 "add table inet faults", "add chain inet faults marks { type filter hook output priority 0; }",
                 "add chain inet faults cuts { type filter hook input priority 0; }",
@@ -39,8 +38,8 @@ struct Network: Sendable {
     func launcher(_ group: Int) -> [String] { ["setpriv", "--regid=\(group)", "--clear-groups"] }
 
     /// Nothing passes between them, and nobody is told.
-    func cut(_ some: [Party], from others: [Party]) throws {
-        try apply(
+    func cut(_ some: [Party], from others: [Party]) async throws {
+        try await apply(
             [(some, others), (others, some)].map { dialing, listening in
                 let groups = dialing.map { "\($0.group)" }.joined(separator: ",")
                 let ports = listening.flatMap(\.ports).map(String.init).joined(separator: ",")
@@ -49,12 +48,9 @@ struct Network: Sendable {
             })
     }
 
-    func heal() throws { try apply(["flush chain inet faults cuts"]) }
+    func heal() async throws { try await apply(["flush chain inet faults cuts"]) }
 
-    private func apply(_ rules: [String]) throws {
-        let rules = rules.joined(separator: "; ")
-        let process = try Process.run(URL(filePath: "/usr/bin/env"), arguments: ["nft", rules])
-        process.waitUntilExit()
-        guard process.terminationStatus == 0 else { throw Fault(rules: rules) }
+    private func apply(_ rules: [String]) async throws {
+        try await RunningProgram.output(of: ["nft", rules.joined(separator: "; ")])
     }
 }

@@ -5,6 +5,7 @@ internal import Logging
 internal import ProcessHub
 internal import Synchronization
 internal import TestEtcd
+internal import TestTools
 
 /// Injects faults, one at a time, into three nodes and their engine under load.
 final class Faults: Sendable {
@@ -47,14 +48,14 @@ final class Faults: Sendable {
     private let nodes: [NodeSettings]
     private let caller: Hub
     private let children = Hub.writers.map(\.id)
-    private let processes: Mutex<[Process]>
+    private let processes: Mutex<[RunningProgram]>
     private let tally = Mutex(Tally())
     private let isOver = Atomic(false)
     /// The seed fixes the order of the faults, but not their timing.
     private let random: Mutex<UInt64>
 
     init(seed: UInt64) async throws {
-        let network = try Network()
+        let network = try await Network()
         self.network = network
         engine = try await Engine(members: 3) { network?.launcher(Network.group(ofMember: $0)) ?? [] }
         folder = FileManager.default.temporaryDirectory.appending(path: "writers-\(UUID().uuidString)")
@@ -70,13 +71,15 @@ final class Faults: Sendable {
         caller = try all[3].hub(hosts: false, logger: EtcdProgram.logger(.error))
         processes = Mutex([])
         random = Mutex(seed)
-        let running = try nodes.indices.map(launch)
-        processes.withLock { $0 = running }
+        for node in nodes.indices {
+            let process = try await launch(node)
+            processes.withLock { $0.append(process) }
+        }
     }
 
     /// Ends all processes. The logs are kept if there was a violation.
     private func end() {
-        for process in processes.withLock({ $0 }) where process.isRunning { kill(process.processIdentifier, SIGKILL) }
+        for process in processes.withLock({ $0 }) { process.destroy() }
         engine.end()
         guard tally.withLock({ $0.violations }) == 0 else { return EtcdProgram.say("the logs are in \(folder.path)") }
         try? FileManager.default.removeItem(at: folder)
@@ -159,34 +162,34 @@ final class Faults: Sendable {
         case .killNode:
             signal(SIGKILL, node)
             await rest(.seconds(next(3)))
-            try start(node)
+            try await start(node)
         case .endNode:
             await shutDown(node)
-            try start(node)
+            try await start(node)
         case .killTarget: try await interruptMoves(to: node, killing: [node], leader: member)
         case .killAll:
             try await interruptMoves(to: node, killing: [node, (node + 1) % 3, (node + 2) % 3], leader: member)
         case .stopMember, .stopLeader:
-            engine.send(SIGSTOP, to: member)
+            await engine.send(SIGSTOP, to: member)
             await rest(.seconds(6))
-            engine.send(SIGCONT, to: member)
+            await engine.send(SIGCONT, to: member)
         case .killMember, .killLeader:
-            engine.send(SIGKILL, to: member)
+            await engine.send(SIGKILL, to: member)
             await rest(.seconds(3))
             try await engine.start(member)
         case .stopMajority:
             let majority = engine.endpoints.indices.filter { $0 != member || engine.endpoints.count == 1 }
-            for one in majority { engine.send(SIGSTOP, to: one) }
+            for one in majority { await engine.send(SIGSTOP, to: one) }
             await rest(lease + .seconds(2))
-            for one in majority { engine.send(SIGCONT, to: one) }
+            for one in majority { await engine.send(SIGCONT, to: one) }
         case .revoke:
-            try engine.revokeLeases()
+            try await engine.revokeLeases()
             await rest(lease / 2)
         case .cutFromNodes, .cutFromEtcd, .split:
-            try cut(fault, node, member)
+            try await cut(fault, node, member)
             await rest(lease + .seconds(5 + next(10)))
             EtcdProgram.log("\(await answering()) of \(children.count) answer during the cut")
-            try network?.heal()
+            try await network?.heal()
         }
         await recover(from: fault)
     }
@@ -195,9 +198,9 @@ final class Faults: Sendable {
     private func interruptMoves(to node: Int, killing victims: [Int], leader: Int) async throws {
         let counters = children.filter { $0.rawValue.hasPrefix("c") }
         await shutDown(node)
-        engine.send(SIGKILL, to: leader)
+        await engine.send(SIGKILL, to: leader)
         await rest(.seconds(2))
-        try start(node)
+        try await start(node)
         let end = ContinuousClock.now + .seconds(8)
         await withDiscardingTaskGroup { group in
             for child in counters { group.addTask { await self.write(to: child) } }
@@ -210,7 +213,7 @@ final class Faults: Sendable {
             for victim in victims { signal(SIGKILL, victim) }
         }
         try await engine.start(leader)
-        for victim in victims { try start(victim) }
+        for victim in victims { try await start(victim) }
     }
 
     private func shutDown(_ node: Int) async {
@@ -218,7 +221,7 @@ final class Faults: Sendable {
         while processes.withLock({ $0[node].isRunning }) { await rest(.milliseconds(50)) }
     }
 
-    private func cut(_ fault: Fault, _ node: Int, _ member: Int) throws {
+    private func cut(_ fault: Fault, _ node: Int, _ member: Int) async throws {
         var others = nodes[0].ports.enumerated().map { place, port in
             Network.Party(group: place < nodes.count ? Network.group(ofNode: place) : 0, ports: [port])
         }
@@ -226,7 +229,8 @@ final class Faults: Sendable {
             Network.Party(group: Network.group(ofMember: $0), ports: engine.ports(of: $0))
         }
         let side = [others.remove(at: node)] + (fault == .split ? [members.remove(at: member)] : [])
-        try network?.cut(side, from: (fault == .cutFromEtcd ? [] : others) + (fault == .cutFromNodes ? [] : members))
+        try await network?.cut(
+            side, from: (fault == .cutFromEtcd ? [] : others) + (fault == .cutFromNodes ? [] : members))
     }
 
     private func answering() async -> Int {
@@ -257,18 +261,17 @@ final class Faults: Sendable {
 
     private func signal(_ signal: Int32, _ node: Int) {
         let process = processes.withLock { $0[node] }
-        if process.isRunning { kill(process.processIdentifier, signal) }
-        if signal == SIGKILL { process.waitUntilExit() }
+        if signal == SIGKILL { process.destroy() } else { process.send(signal) }
     }
 
-    private func launch(_ node: Int) throws -> Process {
-        try nodes[node].launch(
+    private func launch(_ node: Int) async throws -> RunningProgram {
+        try await nodes[node].launch(
             log: folder.appending(path: "\(nodes[node].name).log"),
             by: network?.launcher(Network.group(ofNode: node)) ?? [])
     }
 
-    private func start(_ node: Int) throws {
-        let process = try launch(node)
+    private func start(_ node: Int) async throws {
+        let process = try await launch(node)
         processes.withLock { $0[node] = process }
     }
 

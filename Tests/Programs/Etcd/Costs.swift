@@ -4,6 +4,7 @@ internal import Foundation
 internal import Logging
 internal import ProcessHub
 internal import TestEtcd
+internal import TestTools
 
 /// What it costs that the engine grants ownership, and keeps what is to run, beside a hub in which nobody does: two nodes, each in a
 /// process of its own.
@@ -33,19 +34,18 @@ struct Costs {
                 name: name, port: ports[place], ports: ports, store: folder.path, endpoints: endpoints,
                 leaseSeconds: 10, isStored: isStored)
         }
-        let processes = try all.prefix(2).map { try $0.launch(log: folder.appending(path: "\($0.name).log")) }
-        defer {
-            for process in processes where process.isRunning {
-                kill(process.processIdentifier, SIGKILL)
-                process.waitUntilExit()
-            }
+        var processes: [RunningProgram] = []
+        defer { for process in processes { process.destroy() } }
+        for node in all.prefix(2) {
+            processes.append(try await node.launch(log: folder.appending(path: "\(node.name).log")))
         }
+        let victim = processes[1]
         let caller = try all[2].hub(hosts: false, logger: EtcdProgram.logger(.error))
         let rows = Rows()
         try await caller.node.run {
-            while caller.members.count < 3 { try await Task.sleep(for: .milliseconds(10)) }
+            try await eventually { caller.members.count == 3 }
             try await Task.sleep(for: .seconds(1))
-            try await measure(caller, processes[1], rows)
+            try await measure(caller, victim, rows)
         }
         return await rows.all
     }
@@ -57,7 +57,7 @@ struct Costs {
         }
     }
 
-    private func measure(_ hub: Hub, _ node: Process, _ rows: Rows) async throws {
+    private func measure(_ hub: Hub, _ node: RunningProgram, _ rows: Rows) async throws {
         let clock = ContinuousClock()
         var times: [Duration] = []
         for number in 0..<200 {
@@ -73,7 +73,7 @@ struct Costs {
             _ = try await hub.start(many, options: .init(deadline: .seconds(120))).result.get()
         }
         await rows.add("\(children) starts on two nodes", all)
-        kill(node.processIdentifier, SIGKILL)
+        node.send(SIGKILL)
         let lost = try await clock.measure {
             while !hub.knownChildren().allSatisfy({ $0.hosts.map(\.node) == ["a"] }) {
                 try await Task.sleep(for: .milliseconds(10))

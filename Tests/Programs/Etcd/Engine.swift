@@ -38,22 +38,22 @@ enum Engine: Sendable {
 
     func start(_ member: Int) async throws {
         switch self {
-        case .etcd(let etcd): try etcd.start(member)
+        case .etcd(let etcd): try await etcd.start(member)
         case .postgres(let server): try await server.start()
         }
     }
 
-    func send(_ signal: Int32, to member: Int) {
+    func send(_ signal: Int32, to member: Int) async {
         switch self {
         case .etcd(let etcd): etcd.send(signal, to: member)
-        case .postgres(let server): server.send(signal)
+        case .postgres(let server): await server.send(signal)
         }
     }
 
-    func revokeLeases() throws {
+    func revokeLeases() async throws {
         switch self {
         case .etcd(let etcd): etcd.revokeLeases()
-        case .postgres(let server): try server.execute("delete from process_hub_leases")
+        case .postgres(let server): try await server.execute("delete from process_hub_leases")
         }
     }
 

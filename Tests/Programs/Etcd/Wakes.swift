@@ -16,7 +16,7 @@
                 let authority = PostgresAuthority.postgres(server.address(), leaseTime: .seconds(600))
                 leases.append(try await authority.lease(for: "h", in: "", to: "n-\(node)"))
             }
-            try server.execute(slowCommits)
+            try await server.execute(slowCommits)
             _ = try await leases[0].claim((0..<16).map { claim("owned-\($0)") })
             let store = PostgresStore.postgres(server.address())
             for _ in 0..<3 {

@@ -5,6 +5,7 @@ internal import HubEtcd
 internal import HubPostgres
 internal import Logging
 internal import ProcessHub
+internal import TestTools
 
 /// What dev/nodes/etcd.sh runs: fault injection and timings for nodes that use etcd or PostgreSQL.
 ///
@@ -121,16 +122,7 @@ struct NodeSettings {
     }
 
     /// Runs the node in a process of its own.
-    func launch(log: URL, by launcher: [String] = []) throws -> Process {
-        let process = Process()
-        process.executableURL = URL(filePath: "/usr/bin/env")
-        process.arguments = launcher + [CommandLine.arguments[0]] + arguments
-        if !FileManager.default.fileExists(atPath: log.path) { try Data().write(to: log) }
-        let output = try FileHandle(forWritingTo: log)
-        try output.seekToEnd()
-        process.standardOutput = output
-        process.standardError = output
-        try process.run()
-        return process
+    func launch(log: URL, by launcher: [String] = []) async throws -> RunningProgram {
+        try await RunningProgram(launcher + [CommandLine.arguments[0]] + arguments, printing: .log(log))
     }
 }

@@ -7,6 +7,7 @@
     internal import Logging
     internal import ProcessHub
     internal import TestPostgres
+    internal import TestTools
 
     /// Compares synchronous calls with one-row updates by pgbench: 64 clients, 1,000 counters, the same server.
     enum Rate {
@@ -24,7 +25,7 @@
         static func run() async throws {
             let server = try await PostgresServer(fast: false)
             defer { server.end() }
-            try server.execute(
+            try await server.execute(
                 "create table counters (id int primary key, n int); insert into counters select generate_series(1, \(counters)), 0"
             )
             let hub = try Hub("counters", on: Node(name: "a", logger: EtcdProgram.logger(.error))) {
@@ -36,7 +37,8 @@
                 _ = try await hub.start((0..<counters).map { Child(Count.self, id: "c-\($0)") }).result.get()
                 let all = try (0..<counters).map { try hub.process("c-\($0)", as: Count.self) }
                 for _ in 0..<3 {
-                    EtcdProgram.say("per second: \(try await calls(to: all)) calls, \(try updates(server)) by pgbench")
+                    EtcdProgram.say(
+                        "per second: \(try await calls(to: all)) calls, \(try await updates(server)) by pgbench")
                 }
             }
         }
@@ -58,7 +60,7 @@
             }
         }
 
-        private static func updates(_ server: PostgresServer) throws -> Substring {
+        private static func updates(_ server: PostgresServer) async throws -> Substring {
             let script = server.folder.appending(path: "update.sql")
             try Data("\\set id random(1, \(counters))\nupdate counters set n = n + 1 where id = :id;\n".utf8).write(
                 to: script)
@@ -66,7 +68,7 @@
             let options = [
                 "-n", "-M", "prepared", "-c", "\(clients)", "-j", "2", "-t", "500", "-f", script.path,
             ]
-            let report = try server.output(of: [server.program("pgbench")] + options + [server.address()])
+            let report = try await RunningProgram.output(of: [server.program("pgbench")] + options + [server.address()])
             return report.firstMatch(of: #/tps = (\d+)/#)?.1 ?? report[...]
         }
     }

@@ -3,6 +3,7 @@
 internal import Foundation
 internal import ProcessHub
 internal import TestPostgres
+internal import TestTools
 
 /// What the shop takes up at one time. With directories, it is that of the node that lasts all day.
 struct Census: CustomStringConvertible {
@@ -41,14 +42,16 @@ struct Census: CustomStringConvertible {
 
     init(of address: String, _ server: PostgresServer?, orders: Int) async throws {
         self.orders = orders
-        self[.memoryKiB] = try Self.number(from: "ps", "-o", "rss=", "-p", "\(getpid())")
+        self[.memoryKiB] = try await Self.number(from: "ps", "-o", "rss=", "-p", "\(getpid())")
         if let server {
-            func number(_ query: String) throws -> Int { Int(try server.execute("select \(query)")) ?? 0 }
-            self[.owners] = try number("count(*) from process_hub_owners")
-            self[.connections] = try number("count(*) - 1 from pg_stat_activity where backend_type = 'client backend'")
-            self[.diskKiB] = try number("sum(pg_total_relation_size(relid))::bigint / 1024 from pg_stat_user_tables")
+            func number(_ query: String) async throws -> Int { Int(try await server.execute("select \(query)")) ?? 0 }
+            self[.owners] = try await number("count(*) from process_hub_owners")
+            self[.connections] = try await number(
+                "count(*) - 1 from pg_stat_activity where backend_type = 'client backend'")
+            self[.diskKiB] = try await number(
+                "sum(pg_total_relation_size(relid))::bigint / 1024 from pg_stat_user_tables")
         } else {
-            self[.diskKiB] = try Self.number(from: "du", "-sk", address)
+            self[.diskKiB] = try await Self.number(from: "du", "-sk", address)
         }
         let store = try ShopProgram.store(at: address).store(for: "default")
         let (states, children) = (
@@ -74,13 +77,9 @@ struct Census: CustomStringConvertible {
         return sum
     }
 
-    private static func number(from command: String...) throws -> Int {
-        let (process, pipe) = (Process(), Pipe())
-        process.executableURL = URL(filePath: "/usr/bin/env")
-        (process.arguments, process.standardOutput) = (command, pipe)
-        try process.run()
-        let text = String(decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.waitUntilExit()
+    private static func number(from command: String...) async throws -> Int {
+        // `du` fails when a file vanishes meanwhile, and still prints the sum last.
+        let text = try await RunningProgram.run(command).output.split(separator: "\n").last ?? ""
         return text.split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) } ?? 0
     }
 

@@ -4,6 +4,7 @@ internal import Foundation
 internal import ProcessHub
 internal import Synchronization
 internal import TestPostgres
+internal import TestTools
 
 /// Places orders at a steady rate. Each hour it replaces one of the two other nodes, and takes a census.
 final class Day: Sendable {
@@ -80,8 +81,8 @@ final class Day: Sendable {
     // MARK: - Deploys
 
     private func deploy(beside seed: String) async throws {
-        var nodes: [String: Process] = [:]
-        defer { for node in nodes.values where node.isRunning { kill(node.processIdentifier, SIGKILL) } }
+        var nodes: [String: RunningProgram] = [:]
+        defer { for node in nodes.values { node.destroy() } }
         for name in ["b", "c"] { nodes[name] = try await start(name, beside: seed) }
         let morning = ContinuousClock.now
         for number in 1...24 {
@@ -89,8 +90,8 @@ final class Day: Sendable {
             var census = try await Census(of: store(of: "a"), server, orders: orders.load(ordering: .relaxed))
             let name = number % 2 == 0 ? "b" : "c"
             guard let old = nodes[name], old.isRunning else { throw NodeEnded() }
-            kill(old.processIdentifier, number % 7 == 0 ? SIGKILL : SIGTERM)
-            while old.isRunning { try await Task.sleep(for: .milliseconds(20)) }
+            old.send(number % 7 == 0 ? SIGKILL : SIGTERM)
+            try await old.end()
             let began = ContinuousClock.now
             nodes[name] = try await start(name, beside: seed)
             census[.restartMilliseconds] = Int((.now - began) / .milliseconds(1))
@@ -99,13 +100,13 @@ final class Day: Sendable {
         }
     }
 
-    private func start(_ name: String, beside seed: String) async throws -> Process {
+    private func start(_ name: String, beside seed: String) async throws -> RunningProgram {
         let ready = folder.appending(path: UUID().uuidString).path
-        let process = try Process.run(
-            URL(filePath: CommandLine.arguments[0]), arguments: ["node", name, seed, store(of: name), ready])
-        while !FileManager.default.fileExists(atPath: ready) {
+        let command = [CommandLine.arguments[0], "node", name, seed, store(of: name), ready]
+        let process = try await RunningProgram(command, printing: .here)
+        try await eventually("node \(name) is ready") {
             guard process.isRunning else { throw NodeEnded() }
-            try await Task.sleep(for: .milliseconds(20))
+            return FileManager.default.fileExists(atPath: ready)
         }
         return process
     }
