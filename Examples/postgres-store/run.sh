@@ -11,14 +11,11 @@ PATH=$(pg_config --bindir):$PATH
 folder=$(mktemp -d)
 port=$((20000 + $$ % 10000))
 # The server refuses to run as root.
-as=()
-if [ "$(id -u)" = 0 ]; then
-    chown postgres "$folder"
-    as=(runuser -u postgres --)
-fi
-trap '"${as[@]}" pg_ctl -D "$folder/data" -m immediate stop >/dev/null; rm -rf "$folder"' EXIT
-"${as[@]}" initdb -D "$folder/data" -U shop -A trust >/dev/null
-"${as[@]}" pg_ctl -D "$folder/data" -w -l "$folder/log" -o "-h 127.0.0.1 -p $port -k $folder" start >/dev/null
+unprivileged() { if [ "$(id -u)" = 0 ]; then runuser -u postgres -- "$@"; else "$@"; fi; }
+[ "$(id -u)" != 0 ] || chown postgres "$folder"
+trap 'unprivileged pg_ctl -D "$folder/data" -m immediate stop >/dev/null; rm -rf "$folder"' EXIT
+unprivileged initdb -D "$folder/data" -U shop -A trust >/dev/null
+unprivileged pg_ctl -D "$folder/data" -w -l "$folder/log" -o "-h 127.0.0.1 -p $port -k $folder" start >/dev/null
 for balance in 5 10; do
     answer=$("$program" "postgresql://shop@127.0.0.1:$port/postgres")
     echo "$answer"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tries the gateway and both clients with the programs of Examples/auctions, on Linux. After dev/checks/examples.sh:
-//   node dev/browser/bidders.mjs Examples/.build/debug faults [SECONDS]  fifty apps and a page in Chromium bid through deploys,
-//                                                                kills, dropped answers and expired tokens
-//   node dev/browser/bidders.mjs Examples/.build/debug streams           a reader that stalls, and 10 000 idle streams
+//   node dev/browser/bidders.mjs Examples/.build/debug faults [SECONDS]
+//       fifty apps and a page in Chromium bid through deploys, kills, dropped answers and expired tokens
+//   node dev/browser/bidders.mjs Examples/.build/debug streams
+//       a reader that stalls, and 10 000 idle streams
 // Both need an idle machine. On two cores, prefer a release build.
 
 import assert from "node:assert/strict";

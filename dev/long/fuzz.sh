@@ -7,8 +7,6 @@ set -euo pipefail
 cd "$(dirname "$0")/../../Fuzz"
 
 seconds=${1:-30}
-declare -A corpora=([ValueFuzz]=Values [FrameFuzz]=Frames [EnvelopeFuzz]=Envelopes [PeerFuzz]=Peers [StoreFuzz]=Stores
-    [RecordFuzz]=Records [ClientFuzz]=Clients)
 targets=(ValueFuzz FrameFuzz EnvelopeFuzz PeerFuzz StoreFuzz RecordFuzz ClientFuzz)
 if [[ -n ${2:-} ]]; then targets=("$2"); fi
 
@@ -25,7 +23,7 @@ for target in "${targets[@]}"; do
     # New inputs go into the build folder, not the committed corpus.
     learned=.build-fuzz/learned/$target
     mkdir -p "$learned"
-    seeds=Corpus/${corpora[$target]}
+    seeds=Corpus/${target%Fuzz}s
     echo "== $target, $seconds s"
     status=0
     .build-fuzz/release/"$target" "$learned" "$seeds" -max_total_time="$seconds" -max_len=4096 -timeout=5 \

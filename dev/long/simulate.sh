@@ -3,12 +3,12 @@
 # Runs the simulator, optimised, on many more seeds than the suite does.
 #
 #   dev/long/simulate.sh [SEEDS [FIRST]]     SEEDS seeds (default 500) of each profile and of random mixes, from FIRST
-#   dev/long/simulate.sh regressions         the seeds that have found a bug, the scenarios, and four seeds of each profile
+#   dev/long/simulate.sh regressions         the seeds that have found a bug, the scenarios, and four of each profile
 #   dev/long/simulate.sh planted [MOST [FIRST [BUGS]]]
-#                                       seeds needed to find each planted bug, up to MOST (default 20000), from
-#                                       FIRST; BUGS is an optional comma-separated filter
-#   dev/long/simulate.sh same [SEEDS]        the same seeds give the same traces: twice, with deterministic hashing, and in a
-#                                       debug build
+#                                            seeds needed to find each planted bug, up to MOST (default 20000), from
+#                                            FIRST; BUGS is an optional comma-separated filter
+#   dev/long/simulate.sh same [SEEDS]        the same seeds give the same traces: twice, with deterministic hashing, and in
+#                                            a debug build
 #   dev/long/simulate.sh traffic             what membership sends in a quiet cluster of 50, 200 and 1000 nodes
 set -euo pipefail
 cd "$(dirname "$0")/../.."

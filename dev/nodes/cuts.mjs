@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The judge of dev/nodes/cuts.sh: reads what the nodes of `phub split-node` said, and prints a row for each hub.
 //
-//   node dev/nodes/cuts.mjs FOLDER NODES                                 waits until every counter runs once and answers
-//   node dev/nodes/cuts.mjs FOLDER NODES FAULT BEGAN HEALED [NODE...]    times in ms; the nodes of the smaller side
+//   node dev/nodes/cuts.mjs FOLDER NODES
+//       waits until every counter runs once and answers
+//   node dev/nodes/cuts.mjs FOLDER NODES FAULT BEGAN HEALED [NODE...]
+//       times in ms; the nodes of the smaller side
 //
 // FAULT is split, stop, late, or partial where no side is cut off for good.
 

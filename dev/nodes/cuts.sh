@@ -4,7 +4,8 @@
 # Injects network and process faults into real nodes in network namespaces. Needs root, ip and Node.js. A cut is an
 # iptables rule if available, otherwise a blackhole route.
 #
-#   dev/nodes/cuts.sh [NODES] [PROGRAM] [TRIAL...]   3 to 7 nodes (default 5); PROGRAM is a built phub; all trials by default
+#   dev/nodes/cuts.sh [NODES] [PROGRAM] [TRIAL...]
+#       3 to 7 nodes (default 5); PROGRAM is a built phub; all trials by default
 #
 # views: cuts, kill -9, pauses and restarts. Views must agree 2 s after a start, leave, kill -9 or restart, and 5 s
 # after a fault heals.

@@ -5,7 +5,8 @@
 # short-lived ids and 24 deploys. Prints rows, bytes, memory, connections and restart time for each hour of that day, and
 # exits with 1 if one of them grows. Runs on 127.0.0.1 with temporary data. Needs PostgreSQL's server and libpq.
 #
-#   dev/nodes/day.sh [MINUTES] [ORDERS_A_SECOND]     60 and 20 by default; under 20 minutes, the shop is still filling up
+#   dev/nodes/day.sh [MINUTES] [ORDERS_A_SECOND]
+#       60 and 20 by default; under 20 minutes, the shop is still filling up
 #
 # PROGRAM names a shop-program that is already built.
 set -euo pipefail
