@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Lints, builds and tests. The repository's own rules (licence lines, sizes, imports, and the paths and tests named in
+# Lints, builds and runs all tests, also those that a plain `swift test` leaves out for time.
+# The repository's own rules (licence lines, sizes, imports, and the paths and tests named in
 # the docs) are tested in Tests/IntegrationTests/RepositoryTests.swift.
 # Arguments go to `swift test`, for instance: dev/check.sh --filter Gate
 # Failures are repeated at the end of the output.
@@ -11,7 +12,7 @@ cd "$(dirname "$0")/.."
 find Benchmarks Fuzz Examples -name '*.swift' -not -path '*/.build*' -print0 |
     xargs -0 swift format lint --strict --recursive Sources Tests Plugins Package.swift
 
-export SWIFT_BACKTRACE=enable=no
+export SWIFT_BACKTRACE=enable=no PHUB_FULL=1
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 swift test -Xswiftc -warnings-as-errors "$@" 2>&1 | tee "$log" && exit 0

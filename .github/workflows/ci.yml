@@ -23,7 +23,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: swift test
+      - run: PHUB_FULL=1 swift test
 
   static-linux:
     runs-on: ubuntu-latest

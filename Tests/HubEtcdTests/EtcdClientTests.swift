@@ -45,7 +45,9 @@ struct EtcdClientTests {
         #expect(try await store.read([record("small").key]).count == 1)
     }
 
-    @Test("a user restricted to the prefix works before authentication is enabled, and after a token expires")
+    @Test(
+        "a user restricted to the prefix works before authentication is enabled, and after a token expires",
+        .needs(.fullRun))
     func users() async throws {
         let etcd = try await EtcdServer(flags: ["--auth-token-ttl=2", "--bcrypt-cost=4"])
         let range = ["/process-hub/", "/process-hub0"].map { Data($0.utf8).base64EncodedString() }

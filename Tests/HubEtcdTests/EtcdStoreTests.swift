@@ -128,7 +128,7 @@ struct EtcdStoreTests {
         #expect(try await store.write([record("full", version: [2], value: [])]).isEmpty)
     }
 
-    @Test("a lease carries a few hundred tombstones at most, however many writers there are")
+    @Test("a lease carries a few hundred tombstones at most, however many writers there are", .needs(.fullRun))
     func crowdedLease() async throws {
         let etcd = try await EtcdServer()
         let store = EtcdStore(etcd.endpoints)
@@ -160,7 +160,7 @@ struct EtcdStoreTests {
         #expect(Set(left) == Set(leases.dropFirst()))
     }
 
-    @Test("a stalled member is skipped")
+    @Test("a stalled member is skipped", .needs(.fullRun))
     func members() async throws {
         let etcd = try await EtcdServer(members: 3)
         let store = EtcdStore(etcd.endpoints)

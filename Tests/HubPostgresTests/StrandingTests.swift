@@ -128,7 +128,7 @@ struct StrandingTests {
     private func hosts(in cluster: TestCluster) -> [NodeName?] { ids.map { cluster.hub.knownChild($0)?.host?.node } }
 
     @Test(
-        "a node that reaches its peers but not the engine hands them its processes, with their state",
+        "a node that reaches its peers but not the engine hands them its processes, with their state", .needs(.fullRun),
         arguments: zip(Engine.installed.reversed(), [TestStore.shared, .none]))
     func handsOver(engine: Engine, store: TestStore) async throws {
         try await run(engine, store: store) { cluster, cuts in
@@ -144,7 +144,9 @@ struct StrandingTests {
         }
     }
 
-    @Test("if no node reaches the engine, all keep their processes", arguments: Engine.installed.suffix(1))
+    @Test(
+        "if no node reaches the engine, all keep their processes", .needs(.fullRun),
+        arguments: Engine.installed.suffix(1))
     func keeps(engine: Engine) async throws {
         try await run(engine, store: .none) { cluster, cuts in
             let before = ids.map { cluster.hub.knownChild($0)?.host?.epoch }

@@ -20,7 +20,7 @@
         enum Route {
             case direct, pooled
 
-            static let all: [Route] = PostgresServer.pooler == nil ? [.direct] : [.direct, .pooled]
+            static let all: [Route] = PostgresServer.pooler == nil ? [.direct] : FullRun.cases([.direct, .pooled])
         }
 
         static let backend = "select int4send(pg_backend_pid())"

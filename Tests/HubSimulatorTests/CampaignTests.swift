@@ -9,7 +9,7 @@ import Testing
 struct CampaignTests {
     /// `dev/long/simulate.sh regressions` runs the other profiles, with an optimised build.
     @Test(
-        "sample seeds for each type of fault keep every promise",
+        "sample seeds for each type of fault keep every promise", .needs(.fullRun),
         arguments: Thorough.extent(Profile.allCases, otherwise: [.partitions, .forks]))
     func profiles(profile: Profile) async {
         var events: UInt64 = 0
@@ -22,7 +22,7 @@ struct CampaignTests {
         #expect(events > 500)
     }
 
-    @Test("sample seeds with a random mix of faults keep every promise")
+    @Test("sample seeds with a random mix of faults keep every promise", .needs(.fullRun))
     func mixtures() async {
         var campaign = Campaign(nodes: 3...5, duration: .seconds(10))
         for seed in 110...112 as ClosedRange<UInt64> {
@@ -32,7 +32,7 @@ struct CampaignTests {
         }
     }
 
-    @Test("children that move while they are called keep every update that was acknowledged (S3)")
+    @Test("children that move while they are called keep every update that was acknowledged (S3)", .needs(.fullRun))
     func moves() async {
         var (calls, moves) = (UInt64(0), UInt64(0))
         var campaign = Campaign(nodes: 3...5, duration: .seconds(12), profile: .moves)
@@ -47,7 +47,7 @@ struct CampaignTests {
         #expect(moves > 5)
     }
 
-    @Test("synchronous copies keep every answered update while one node at a time is lost (S4)")
+    @Test("synchronous copies keep every answered update while one node at a time is lost (S4)", .needs(.fullRun))
     func copies() async {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .copies)
         for seed in Thorough.extent(1...40, otherwise: 10...10) as ClosedRange<UInt64> {
@@ -67,7 +67,7 @@ struct CampaignTests {
         }
     }
 
-    @Test("no node is declared dead at 1 % loss with one node at a twentieth of its speed")
+    @Test("no node is declared dead at 1 % loss with one node at a twentieth of its speed", .needs(.fullRun))
     func steadyLoss() async {
         for seed in Thorough.extent(1...200, otherwise: 1...5) as ClosedRange<UInt64> {
             var plan = Plan(seed: seed, nodes: 5, duration: .seconds(60))

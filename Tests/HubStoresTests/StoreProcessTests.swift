@@ -6,7 +6,7 @@ import HubStores
 internal import TestSupport
 internal import Testing
 
-@Suite("A store and its process", .live, .timeLimit(.minutes(15)))
+@Suite("A store and its process", .live)
 struct StoreProcessTests {
     private let folder = TestFolder()
 

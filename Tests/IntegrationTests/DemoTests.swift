@@ -9,7 +9,7 @@ import Testing
 struct DemoTests {
     @Test(
         "a node joins, one leaves and one is killed: nothing acknowledged is lost, and no process is left behind",
-        arguments: [["phub", "demo"], ["phub-demo"]])
+        arguments: FullRun.cases([["phub-demo"], ["phub", "demo"]]))
     func story(command: [String]) async throws {
         let demo = try await RunningDemo(["--seconds", "2", "--processes", "300", "--clients", "2"], command: command)
         #expect(try await demo.status() == 0, "\(demo.text)")
@@ -31,7 +31,7 @@ struct DemoTests {
 
     @Test(
         "an interrupted demo ends with the status of an interrupt and leaves no process behind",
-        arguments: [SIGINT, SIGTERM])
+        arguments: FullRun.cases([SIGINT, SIGTERM]))
     func interrupted(signal: Int32) async throws {
         let demo = try await RunningDemo("--seconds", "60", "--processes", "9", "--clients", "2")
         try await demo.untilNodesRun()

@@ -7,7 +7,9 @@ import TestSupport
 import Testing
 
 /// What thousands of connections at once do to a node in a process of its own, whose memory is nobody else's.
-@Suite("Flood", .serialized, .live, .enabled(if: isLinux, "only Linux reports the peak memory of another process"))
+@Suite(
+    "Flood", .needs(.fullRun), .serialized, .live,
+    .enabled(if: isLinux, "only Linux reports the peak memory of another process"))
 struct FloodTests {
     private static let connections = 3_000
     private static let memory = 16 << 20

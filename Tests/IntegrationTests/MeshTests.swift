@@ -10,7 +10,7 @@ import Testing
 @testable import phub
 
 /// Nodes as containers run them: they listen on every address, with certificates, and know one other.
-@Suite("Nodes that listen on every address", .serialized, .live)
+@Suite("Nodes that listen on every address", .needs(.fullRun), .serialized, .live)
 struct MeshTests {
     private static let certificates = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .appending(path: "HubTransportTests/Certificates")

@@ -50,7 +50,7 @@ struct NodesTests {
 
     @Test(
         "two of three processes that are killed and restarted together rejoin quickly",
-        arguments: [true, false])
+        arguments: FullRun.cases([true, false]))
     func twoRestarted(atTheirAddresses isSame: Bool) async throws {
         let town = Town()
         let nodes = try await three(in: town)

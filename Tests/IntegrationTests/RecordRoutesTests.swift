@@ -167,7 +167,7 @@ struct RecordRoutesTests {
         }
     }
 
-    @Test("a reader that reconnects before its first event misses none", arguments: [0, 2])
+    @Test("a reader that reconnects before its first event misses none", arguments: FullRun.cases([0, 2]))
     func earlyReconnect(earlier: Int) async throws {
         try await AdminCluster.run(["a", "b"]) {
             $0.processes.append(Planner.self)

@@ -68,7 +68,7 @@ struct StormTests {
     }
 }
 
-@Suite("Storm on real nodes", .serialized, .live)
+@Suite("Storm on real nodes", .needs(.fullRun), .serialized, .live)
 struct StormRunTests {
     @Test("nodes are killed while children start, stop and fail: nothing acknowledged is lost or comes back (S8, S9)")
     func kills() async throws {

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// One seed, one trace, to the byte, in processes of their own; `dev/long/simulate.sh same` compares builds too.
-@Suite("Traces", .live)
+@Suite("Traces", .needs(.fullRun), .live)
 struct TraceTests {
     private static let simulator = BuiltProgram.url(of: "phub-sim")
 

@@ -6,6 +6,7 @@
 # generous bounds.
 # Arguments go to `swift test`, for instance: dev/long/limits.sh --skip-build
 set -euo pipefail
+export PHUB_FULL=1
 cd "$(dirname "$0")/../.."
 
 export SWIFT_BACKTRACE=enable=no PHUB_STRICT=1

@@ -5,6 +5,7 @@
 # look at failures before races.
 # Usage: dev/long/sanitize.sh [thread|address] [arguments of swift test…]; without a name both run.
 set -euo pipefail
+export PHUB_FULL=1
 cd "$(dirname "$0")/../.."
 
 sanitizers=(thread address)

@@ -11,6 +11,7 @@
 #                                            a debug build
 #   dev/long/simulate.sh traffic             what membership sends in a quiet cluster of 50, 200 and 1000 nodes
 set -euo pipefail
+export PHUB_FULL=1
 cd "$(dirname "$0")/../.."
 root=$PWD
 

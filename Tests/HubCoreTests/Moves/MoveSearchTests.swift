@@ -19,7 +19,7 @@ struct MoveSearchTests {
         }
     }
 
-    @Test("each planted mistake is found", arguments: MoveWorld.Mistake.allCases)
+    @Test("each planted mistake is found", .needs(.fullRun), arguments: MoveWorld.Mistake.allCases)
     func finds(mistake: MoveWorld.Mistake) async {
         let scope = MoveWorld.Scope(offers: 2, breaks: 1)
         let search = await Search(from: MoveWorld(scope, mistake: mistake), limit: 20_000, quietEvery: 16)

@@ -20,7 +20,7 @@ struct RendezvousHashingTests {
         RendezvousHashing().owners(of: Self.children, copies: 1, in: view).map { $0[0] }
     }
 
-    @Test("no node owns more than 1.08 times its share", arguments: [2, 3, 5, 10])
+    @Test("no node owns more than 1.08 times its share", arguments: FullRun.cases([2, 3, 5, 10]))
     func spread(nodes: Int) {
         let counts = Dictionary(grouping: owners(view(nodes))) { $0 }.mapValues(\.count)
         let share = Double(Self.children.count) / Double(nodes)
@@ -28,7 +28,7 @@ struct RendezvousHashingTests {
         for (node, count) in counts { #expect(Double(count) <= 1.08 * share, "\(node)") }
     }
 
-    @Test("a node that joins takes children, and nothing else moves", arguments: [2, 3, 9])
+    @Test("a node that joins takes children, and nothing else moves", arguments: FullRun.cases([2, 3, 9]))
     func join(nodes: Int) {
         let (before, after) = (owners(view(nodes)), owners(view(nodes + 1)))
         let newcomer = NodeName(rawValue: "node-\(nodes)")

@@ -160,7 +160,7 @@ struct ShareSearchTests {
         #expect(search.isComplete)
     }
 
-    @Test("it wakes twice when any one clause is left out", arguments: ShareWorld.Mistake.allCases)
+    @Test("it wakes twice when any one clause is left out", .needs(.fullRun), arguments: ShareWorld.Mistake.allCases)
     fileprivate func clause(_ mistake: ShareWorld.Mistake) async {
         let world =
             switch mistake {

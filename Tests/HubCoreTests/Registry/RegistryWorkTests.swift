@@ -6,7 +6,7 @@ internal import Testing
 @testable import HubCore
 
 /// No event does work in proportion to the number of children.
-@Suite("Registry work", .serialized, .computing)
+@Suite("Registry work", .needs(.fullRun), .serialized, .computing)
 struct RegistryWorkTests {
     private static let many = Thorough.extent(20_000, otherwise: 4_000)
 

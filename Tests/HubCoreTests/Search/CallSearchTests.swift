@@ -26,7 +26,7 @@ struct CallSearchTests {
     }
 
     @Test(
-        "each planted bug is found", .serialized,
+        "each planted bug is found", .needs(.fullRun), .serialized,
         arguments: Thorough.extent(PlantedBug.allCases, otherwise: PlantedBug.quick)
     )
     func finds(bug: PlantedBug) async {

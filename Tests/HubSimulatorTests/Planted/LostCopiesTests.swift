@@ -8,7 +8,7 @@ import Testing
 
 /// What others told is lost now and then, as by a mistake of ours: only the hashes of slices tell, and what differs is taken
 /// anew from whoever has it (L1).
-@Suite("LostCopies", .serialized, .computing)
+@Suite("LostCopies", .needs(.fullRun), .serialized, .computing)
 struct LostCopiesTests {
     @Test(
         "registries converge despite lost copies combined with all other faults",

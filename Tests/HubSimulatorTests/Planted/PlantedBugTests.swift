@@ -8,7 +8,7 @@ import Testing
 @Suite("PlantedBug", .serialized, .computing)
 struct PlantedBugTests {
     @Test(
-        "each planted bug is found by a random seed",
+        "each planted bug is found by a random seed", .needs(.fullRun),
         arguments: PlantedBug.allCases.filter { Findings.worlds[$0] != nil })
     func found(bug: PlantedBug) async throws {
         let world = try #require(Findings.worlds[bug])

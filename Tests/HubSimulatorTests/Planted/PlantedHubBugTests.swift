@@ -8,7 +8,7 @@ import Testing
 @Suite("PlantedHubBug", .serialized, .computing)
 struct PlantedHubBugTests {
     @Test(
-        "each planted bug of a hub is found by a random seed",
+        "each planted bug of a hub is found by a random seed", .needs(.fullRun),
         arguments: PlantedHubBug.allCases.filter {
             Thorough.isOn ? Findings.hubWorlds[$0] != nil : Findings.quick.contains($0)
         })
@@ -17,7 +17,7 @@ struct PlantedHubBugTests {
         #expect(await world.finds(hasHubs: true) { HubHunt.rule(of: bug, in: $0) })
     }
 
-    @Test("a stop that is acknowledged before its process has ended is found")
+    @Test("a stop that is acknowledged before its process has ended is found", .needs(.fullRun))
     func earlyStop() throws {
         let plan = try Scenario.plan(of: "nodes 3\nseconds 50\nat 4s: launch x*6 on a as lazy\nat 45s: end x*6 on a\n")
         #expect(HubHunt.rule(of: .stopIsDoneAtOnce, in: plan) == "resurrection")

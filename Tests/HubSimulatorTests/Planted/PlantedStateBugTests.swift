@@ -6,7 +6,7 @@ import Testing
 @Suite("PlantedStateBug", .serialized, .computing)
 struct PlantedStateBugTests {
     @Test(
-        "each planted bug of the rule for states is found by a random seed",
+        "each planted bug of the rule for states is found by a random seed", .needs(.fullRun),
         arguments: Thorough.isOn ? PlantedStateBug.allCases : [.nothingIsRead])
     func found(bug: PlantedStateBug) async {
         let world = SmallWorld(profile: bug.profile, seconds: 12, seed: Findings.stateSeeds[bug] ?? 1)

@@ -12,7 +12,7 @@ struct RecordCampaignTests {
         var ignoresRecords: Bool { true }
     }
 
-    @Test("timers, keys and sends take effect once, and readers miss nothing, under all faults")
+    @Test("timers, keys and sends take effect once, and readers miss nothing, under all faults", .needs(.fullRun))
     func records() async {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .records)
         for seed in Thorough.extent(1...40, otherwise: 2...3) as ClosedRange<UInt64> {
@@ -33,7 +33,7 @@ struct RecordCampaignTests {
         }
     }
 
-    @Test("across stops of both sorts, no saved send is lost and nothing runs twice")
+    @Test("across stops of both sorts, no saved send is lost and nothing runs twice", .needs(.fullRun))
     func stops() async {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(8), profile: .stops)
         for seed in Thorough.extent(1...40, otherwise: 3...3) as ClosedRange<UInt64> {
@@ -46,7 +46,7 @@ struct RecordCampaignTests {
         }
     }
 
-    @Test("children that only their hosts list lose nothing, and answer while nodes come and go")
+    @Test("children that only their hosts list lose nothing, and answer while nodes come and go", .needs(.fullRun))
     func entities() async {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .entities)
         for seed in Thorough.extent(1...40, otherwise: 2...2) as ClosedRange<UInt64> {
@@ -73,7 +73,7 @@ struct RecordCampaignTests {
     }
 
     @Test(
-        "an heir that drops what it inherits is found by a random seed",
+        "an heir that drops what it inherits is found by a random seed", .needs(.fullRun),
         arguments: [(.sends, .lost, 1), (.keys, .twice, 1), (.receipts, .twice, 1)] as [(Debt, Violation.Rule, UInt64)])
     func plantedInHeir(debt: Debt, rule: Violation.Rule, seed: UInt64) async {
         let isFound = await SmallWorld(profile: .stops, seconds: 8, seed: seed).finds(hasHubs: true) {
@@ -82,7 +82,7 @@ struct RecordCampaignTests {
         #expect(isFound)
     }
 
-    @Test("a process that ignores its keys and receipts is found by a random seed")
+    @Test("a process that ignores its keys and receipts is found by a random seed", .needs(.fullRun))
     func planted() async {
         let world = SmallWorld(profile: .records, seconds: 12)
         #expect(await world.finds(hasHubs: true) { Simulation.run($0, meddler: Forgetful()).violation?.rule.rawValue })

@@ -23,7 +23,7 @@ struct CombinationTests {
 
     /// `PHUB_COMBINATIONS` is `more`, a seed for all pairs, or rows of values that spaces separate.
     private static let rows: [String] = {
-        guard let asked = ProcessInfo.processInfo.environment["PHUB_COMBINATIONS"] else { return few }
+        guard let asked = ProcessInfo.processInfo.environment["PHUB_COMBINATIONS"] else { return FullRun.cases(few) }
         if asked == "more" { return more }
         return UInt64(asked).map { Combination.covering(seed: $0).map(\.description) }
             ?? asked.split(separator: " ").map(String.init)

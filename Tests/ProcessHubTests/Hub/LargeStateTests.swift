@@ -72,7 +72,7 @@ struct LargeStateTests {
         return try #require(zip(ids, owners).first { $0.1 == ["z"] }?.0)
     }
 
-    @Test("large states arrive whole at a joiner, and calls to others go on meanwhile")
+    @Test("large states arrive whole at a joiner, and calls to others go on meanwhile", .needs(.fullRun))
     func beside() async throws {
         try await Cluster.run(1) {
             $0.processes = [Hoard.self, LongShelf.self, Tally.self]

@@ -10,7 +10,7 @@ import Testing
 @Suite("A start after a stop that no user asked for", .live)
 struct FreshStartTests {
     enum Keeping: CaseIterable {
-        case replicas, directories, sharedStore
+        case sharedStore, replicas, directories
     }
 
     private func withHubs(_ keeping: Keeping, _ body: @escaping @Sendable ([Hub]) async throws -> Void) async throws {
@@ -32,7 +32,7 @@ struct FreshStartTests {
         }
     }
 
-    @Test("a process that stopped itself begins empty, also after a move", arguments: Keeping.allCases)
+    @Test("a process that stopped itself begins empty, also after a move", arguments: FullRun.cases(Keeping.allCases))
     func ownStop(keeping: Keeping) async throws {
         try await withHubs(keeping) { hubs in
             for round in 0..<9 {
@@ -70,7 +70,7 @@ struct FreshStartTests {
         }
     }
 
-    @Test("a process that was rolled back begins empty, also after a move", arguments: Keeping.allCases)
+    @Test("a process that was rolled back begins empty, also after a move", arguments: FullRun.cases(Keeping.allCases))
     func rollback(keeping: Keeping) async throws {
         try await withHubs(keeping) { hubs in
             for round in 0..<9 {

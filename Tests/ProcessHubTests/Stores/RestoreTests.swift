@@ -95,7 +95,9 @@ extension RestoreTests {
         }
     }
 
-    @Test("overdue timers and their sends wait until all is restored", arguments: [TestStore.shared, .perNode])
+    @Test(
+        "overdue timers and their sends wait until all is restored", .needs(.fullRun),
+        arguments: FullRun.cases([TestStore.shared, .perNode]))
     func overdue(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store, configure: Self.kinds) { cluster in
             try await backUpSenders(of: cluster)
@@ -108,7 +110,8 @@ extension RestoreTests {
     }
 
     @Test(
-        "a restore that is killed in any step can be repeated", arguments: [TestStore.shared, .perNode],
+        "a restore that is killed in any step can be repeated", .needs(.fullRun),
+        arguments: FullRun.cases([TestStore.shared, .perNode]),
         [RestoreOptions.Existing.keep, .overwrite])
     func killed(store: TestStore, existing: RestoreOptions.Existing) async throws {
         try await withTestCluster(nodes: 2, store: store, configure: Self.kinds) { cluster in
@@ -227,7 +230,7 @@ extension RestoreTests {
 
     @Test(
         "an unreadable state is named by a backup that keeps the rest, and only an overwrite or a stop replaces it",
-        arguments: Damage.allCases, [true, false])
+        arguments: FullRun.cases(Damage.allCases), [true, false])
     func unreadable(damage: Damage, isShared: Bool) async throws {
         let disks = (0..<(isShared ? 1 : 2)).map { _ in Disk(isShared: isShared) }
         try await withSleepers(on: disks) { cluster in
@@ -255,7 +258,7 @@ extension RestoreTests {
 
     @Test(
         "a process goes on from its whole copy, and replaces the damaged one",
-        arguments: [Damage.journal, .record], [0, 1])
+        arguments: FullRun.cases([Damage.journal, .record]), [0, 1])
     func heals(damage: Damage, disk: Int) async throws {
         let disks = [Disk(isShared: false), Disk(isShared: false)]
         try await withSleepers(on: disks) { cluster in
@@ -287,7 +290,9 @@ extension RestoreTests {
         }
     }
 
-    @Test("a holder that restarts replaces a state that was damaged meanwhile", arguments: [Damage.journal, .record])
+    @Test(
+        "a holder that restarts replaces a state that was damaged meanwhile",
+        arguments: FullRun.cases([Damage.journal, .record]))
     func damagedWhileDown(damage: Damage) async throws {
         try await withHolder(sleeps: false) { cluster, holder, disks in
             try await cluster.crash(holder)
@@ -298,7 +303,9 @@ extension RestoreTests {
         }
     }
 
-    @Test("a copy that is found damaged while its process runs is written again", arguments: [Damage.journal, .record])
+    @Test(
+        "a copy that is found damaged while its process runs is written again",
+        arguments: FullRun.cases([Damage.journal, .record]))
     func damagedWhileRunning(damage: Damage) async throws {
         try await withHolder(sleeps: true) { cluster, holder, disks in
             try await cluster.settle()
@@ -309,7 +316,9 @@ extension RestoreTests {
         }
     }
 
-    @Test("damaged copies do not keep a process from a whole one, unless they are later", arguments: [true, false])
+    @Test(
+        "damaged copies do not keep a process from a whole one, unless they are later", .needs(.fullRun),
+        arguments: [true, false])
     func twoDamaged(isWholeLatest: Bool) async throws {
         try await withHolder(sleeps: true) { cluster, holder, disks in
             let (hub, host) = (cluster.hub, try #require(cluster.hub.knownChild("j")?.host?.node))
@@ -329,7 +338,8 @@ extension RestoreTests {
         }
     }
 
-    @Test("a drain hands over the states that follow a damaged one", arguments: [Damage.journal, .record])
+    @Test(
+        "a drain hands over the states that follow a damaged one", arguments: FullRun.cases([Damage.journal, .record]))
     func drain(damage: Damage) async throws {
         let disks = [Disk(isShared: false), Disk(isShared: false)]
         try await withSleepers(on: disks) { cluster in
@@ -340,7 +350,9 @@ extension RestoreTests {
         }
     }
 
-    @Test("a backup takes the whole copy of a state whose other copy is damaged", arguments: Damage.allCases)
+    @Test(
+        "a backup takes the whole copy of a state whose other copy is damaged",
+        arguments: FullRun.cases(Damage.allCases))
     func oneCopy(damage: Damage) async throws {
         let disks = [Disk(isShared: false), Disk(isShared: false)]
         try await withSleepers(on: disks) { cluster in

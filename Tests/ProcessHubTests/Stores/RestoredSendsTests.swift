@@ -93,7 +93,7 @@ final class RestoredSendsTests: Sendable {
 extension RestoredSendsTests {
     @Test(
         "payments between the reads of a backup add up after its restore, unless it lets them go on",
-        arguments: [(TestStore.shared, true), (.perNode, true), (.shared, false)])
+        arguments: FullRun.cases([(TestStore.shared, true), (.perNode, true), (.shared, false)]))
     func addsUp(store: TestStore, holds: Bool) async throws {
         try await withBank(store) { cluster, hub in
             let site = WatchedSite(hub) { [self] step in
@@ -112,7 +112,7 @@ extension RestoredSendsTests {
 
     @Test(
         "payers are stopped during a backup, before and after it reads them, and its restore adds up",
-        arguments: [TestStore.shared, .perNode])
+        arguments: FullRun.cases([TestStore.shared, .perNode]))
     func stopped(store: TestStore) async throws {
         try await withBank(store) { cluster, hub in
             try await account("m", hub).add(100)
@@ -182,7 +182,7 @@ extension RestoredSendsTests {
 extension RestoredSendsTests {
     @Test(
         "an interrupted restore keeps callers out through joins and restarts, until it is repeated",
-        arguments: [(TestStore.shared, "save"), (.perNode, "open")])
+        arguments: FullRun.cases([(TestStore.shared, "save"), (.perNode, "open")]))
     func keepsOut(store: TestStore, end: String) async throws {
         try await withBank(store) { cluster, hub in
             try await account("other", hub).add(1)
@@ -204,7 +204,7 @@ extension RestoredSendsTests {
 
     @Test(
         "a restore drops the sends of what it overwrites, and can remove what the backup lacks",
-        arguments: [(TestStore.shared, false), (.perNode, true)])
+        arguments: FullRun.cases([(TestStore.shared, false), (.perNode, true)]))
     func younger(store: TestStore, removes: Bool) async throws {
         try await withBank(store) { cluster, hub in
             try await account("young", hub).add(1)

@@ -187,7 +187,7 @@ struct StoppedSenderTests {
 
     @Test(
         "a temporary process fails, loses its host, or loses all nodes",
-        arguments: [("fails", TestStore.shared), ("host", .perNode), ("all", .shared)])
+        arguments: FullRun.cases([("fails", TestStore.shared), ("host", .perNode), ("all", .shared)]))
     func temporary(end: String, store: TestStore) async throws {
         try await withShop(store) { cluster in
             var child = Child(Trader.self, id: "fragile")
@@ -228,7 +228,9 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a call-back that is due becomes a dead letter, which a successor can take", arguments: [true, false])
+    @Test(
+        "a call-back that is due becomes a dead letter, which a successor can take",
+        arguments: FullRun.cases([true, false]))
     func callBack(stopsItself: Bool) async throws {
         try await withShop { cluster in
             let (payer, hub) = (try trader("payer", cluster), cluster.hub)

@@ -97,7 +97,9 @@ struct StoreUpkeepTests {
         }
     }
 
-    @Test("ticks and wakes leave no records, and a stop only its tombstone", arguments: [TestStore.shared, .perNode])
+    @Test(
+        "ticks and wakes leave no records, and a stop only its tombstone",
+        arguments: FullRun.cases([TestStore.shared, .perNode]))
     func ticks(store: TestStore) async throws {
         try await withTestCluster(nodes: 1, store: store, configure: Self.kinds) { cluster in
             let (alarm, runtime) = (try alarm("a", in: cluster.hub), try host(in: cluster))

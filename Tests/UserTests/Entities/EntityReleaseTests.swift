@@ -102,7 +102,8 @@ struct EntityReleaseTests {
     }
 
     @Test(
-        "a drop and a later addition are no rename, also on a new node", arguments: [TestStore.shared, .perNode, .none])
+        "a drop and a later addition are no rename, also on a new node",
+        arguments: FullRun.cases([TestStore.shared, .perNode, .none]))
     func dropped(store: TestStore) async throws {
         try await withTestCluster(nodes: 1, store: store, configure: { $0.processes = [First.self] }) { cluster in
             _ = try await cluster.hub[First.self, "a"].add("tea")

@@ -11,7 +11,7 @@ import Testing
 struct EntityTests {
     @Test(
         "an entity starts from any reference, and keeps its state in moves, crashes and sleep",
-        arguments: Keeping.allCases)
+        arguments: Keeping.tried)
     func life(keeping: Keeping) async throws {
         try await keeping.run([Jar.self, Diary.self]) { cluster in
             let (jar, diary) = (cluster.jar("ada"), cluster.hub[Diary.self, "ada"])
@@ -94,7 +94,7 @@ struct EntityTests {
         }
     }
 
-    @Test("the call-backs of sends, and a key that outlives a stop, work for entities", arguments: Keeping.allCases)
+    @Test("the call-backs of sends, and a key that outlives a stop, work for entities", arguments: Keeping.tried)
     func stops(keeping: Keeping) async throws {
         try await keeping.run([Jar.self]) { cluster in
             let (jar, other) = (cluster.jar("a"), cluster.jar("b"))
@@ -185,7 +185,7 @@ struct EntityTests {
         }
     }
 
-    @Test("an entity expires after its last call, also asleep", arguments: Keeping.allCases)
+    @Test("an entity expires after its last call, also asleep", arguments: Keeping.tried)
     func expiry(keeping: Keeping) async throws {
         try await keeping.run([Diary.self]) { cluster in
             let diary = cluster.hub[Diary.self, "a"]
@@ -214,7 +214,7 @@ struct EntityTests {
         }
     }
 
-    @Test("a backup brings entities back", arguments: [Keeping.sharedStore, .directories])
+    @Test("a backup brings entities back", arguments: FullRun.cases([Keeping.sharedStore, .directories]))
     func backup(keeping: Keeping) async throws {
         let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
         defer { try? FileManager.default.removeItem(atPath: path) }

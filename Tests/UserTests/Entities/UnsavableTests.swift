@@ -70,7 +70,7 @@ distributed actor Weed: Entity {
 
 @Suite("States that cannot be saved", .live)
 struct UnsavableTests {
-    @Test("the call that makes a state unsavable fails with the reason, and is undone", arguments: Keeping.allCases)
+    @Test("the call that makes a state unsavable fails with the reason, and is undone", arguments: Keeping.tried)
     func call(keeping: Keeping) async throws {
         try await keeping.run([Bush.self]) { cluster in
             let bush = cluster.hub[Bush.self, "a"]

@@ -88,7 +88,9 @@ final class BackupTests: Sendable {
         }
     }
 
-    @Test("the list has every process once, in pages, and wakes none", arguments: [TestStore.shared, .perNode])
+    @Test(
+        "the list has every process once, in pages, and wakes none",
+        arguments: FullRun.cases([TestStore.shared, .perNode]))
     func lists(store: TestStore) async throws {
         try await withTestCluster(store: store, configure: Self.kinds) { cluster in
             try await fill(cluster.hub)
@@ -119,7 +121,9 @@ final class BackupTests: Sendable {
         }
     }
 
-    @Test("a restore overwrites only when told, and can take one id alone", arguments: [TestStore.shared, .perNode])
+    @Test(
+        "a restore overwrites only when told, and can take one id alone",
+        arguments: FullRun.cases([TestStore.shared, .perNode]))
     func existing(store: TestStore) async throws {
         try await withTestCluster(store: store, configure: Self.kinds) { cluster in
             let hub = cluster.hub
@@ -145,7 +149,9 @@ final class BackupTests: Sendable {
         }
     }
 
-    @Test("a restored process has its journal, and its timer wakes it", arguments: [TestStore.shared, .perNode])
+    @Test(
+        "a restored process has its journal, and its timer wakes it",
+        arguments: FullRun.cases([TestStore.shared, .perNode]))
     func records(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store) {
             $0.processes = [Diary.self]
@@ -211,7 +217,7 @@ final class BackupTests: Sendable {
     }
 
     @Test(
-        "a backup restores into etcd, and from there", .needs(.etcd))
+        "a backup restores into etcd, and from there", .needs(.fullRun, .etcd))
     func throughEtcd() async throws {
         try await backUp()
         let etcd = try await EtcdServer()

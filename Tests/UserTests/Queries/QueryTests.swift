@@ -77,7 +77,7 @@ struct QueryTests {
         #expect(try await random.query.count() == expected.count, "\(random.text)")
     }
 
-    @Test("random queries give what plain Swift does", arguments: [TestStore.none, .shared, .perNode])
+    @Test("random queries give what plain Swift does", arguments: FullRun.cases([TestStore.shared, .none, .perNode]))
     func scans(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store) {
             $0.processes = [Sampled.self]

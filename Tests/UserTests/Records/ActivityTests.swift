@@ -112,7 +112,7 @@ struct ActivityTests {
 
     @Test(
         "a value and a registered error arrive once, and an undone call runs nothing",
-        arguments: [TestStore.none, .shared, .perNode])
+        arguments: FullRun.cases([TestStore.shared, .none, .perNode]))
     func ends(store: TestStore) async throws {
         try await run(store: store) { _, checkout in
             await #expect(throws: (any Error).self) { try await checkout.payAndThrow() }

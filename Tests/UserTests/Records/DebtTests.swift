@@ -115,7 +115,7 @@ extension TestCluster {
 
 @Suite("What a process owes", .live)
 struct DebtTests {
-    @Test("sends outlive hub.stop and keys their process's own stop, through a power cut", arguments: Keeping.allCases)
+    @Test("sends outlive hub.stop and keys their process's own stop, through a power cut", arguments: Keeping.tried)
     func stops(keeping: Keeping) async throws {
         try await keeping.run([Kiosk.self]) { cluster in
             try await cluster.kiosk("shop").shut(true)
@@ -139,7 +139,7 @@ struct DebtTests {
         }
     }
 
-    @Test("sends outlive the rollback of their sender's start, through a power cut", arguments: Keeping.allCases)
+    @Test("sends outlive the rollback of their sender's start, through a power cut", arguments: Keeping.tried)
     func rollback(keeping: Keeping) async throws {
         let log = Logbook()
         try await keeping.run([Kiosk.self, Dud.self], log: log) { cluster in
@@ -193,7 +193,7 @@ struct DebtTests {
 
     @Test(
         "a backup has what is owed, and a restore discards what it overwrites",
-        arguments: [Keeping.sharedStore, .directories])
+        arguments: FullRun.cases([Keeping.sharedStore, .directories]))
     func backups(keeping: Keeping) async throws {
         let file = FileManager.default.temporaryDirectory.appending(path: "\(UUID()).backup").path
         defer { try? FileManager.default.removeItem(atPath: file) }
@@ -215,7 +215,7 @@ struct DebtTests {
         }
     }
 
-    @Test("a busy process with sends is stopped, in a hub that places by hand")
+    @Test("a busy process with sends is stopped, in a hub that places by hand", .needs(.fullRun))
     func busy() async throws {
         try await withTestCluster(store: .shared) {
             ($0.processes, $0.distribution) = ([Kiosk.self], .guided)
@@ -234,7 +234,9 @@ struct DebtTests {
         }
     }
 
-    @Test("a replaced instance that hears of a stop makes no send that it could not save", arguments: [false, true])
+    @Test(
+        "a replaced instance that hears of a stop makes no send that it could not save",
+        arguments: FullRun.cases([false, true]))
     func stoppedElsewhere(byItself: Bool) async throws {
         let log = Logbook()
         try await withTestCluster {
@@ -258,7 +260,9 @@ struct DebtTests {
         }
     }
 
-    @Test("a send that one side of a fork has saved outlives a stop on the other", arguments: [false, true])
+    @Test(
+        "a send that one side of a fork has saved outlives a stop on the other",
+        arguments: FullRun.cases([false, true]))
     func stoppedInFork(byItself: Bool) async throws {
         try await withTestCluster {
             Keeping.replicas.configuration([Kiosk.self], log: Logbook())(&$0)
@@ -322,7 +326,7 @@ struct DebtTests {
         }
     }
 
-    @Test("a call-back gets the result, the error or the news that its send was given up", arguments: Keeping.allCases)
+    @Test("a call-back gets the result, the error or the news that its send was given up", arguments: Keeping.tried)
     func callBacks(keeping: Keeping) async throws {
         let log = Logbook()
         try await keeping.run([Kiosk.self], log: log) { cluster in
@@ -343,7 +347,7 @@ struct DebtTests {
         }
     }
 
-    @Test("sends to nobody become dead letters together, and a retry runs once", arguments: Keeping.allCases)
+    @Test("sends to nobody become dead letters together, and a retry runs once", arguments: Keeping.tried)
     func deadLetters(keeping: Keeping) async throws {
         let log = Logbook()
         try await keeping.run([Kiosk.self], log: log) { cluster in

@@ -178,7 +178,7 @@ struct ErasingTests {
         }
     }
 
-    @Test("dead letters from it and to it cannot be retried, and others can", arguments: Keeping.allCases)
+    @Test("dead letters from it and to it cannot be retried, and others can", arguments: Keeping.tried)
     func deadLetters(keeping: Keeping) async throws {
         try await keeping.run([Kiosk.self]) { cluster in
             let hub = cluster.hub
@@ -205,7 +205,7 @@ struct ErasingTests {
         }
     }
 
-    @Test("its sends end first, and an erasure that they outlast names them", arguments: Keeping.allCases)
+    @Test("its sends end first, and an erasure that they outlast names them", arguments: Keeping.tried)
     func openSends(keeping: Keeping) async throws {
         try await keeping.run([Kiosk.self]) { cluster in
             let shop = try await cluster.hub.start(Kiosk.self, id: "shop")

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Keys and sends", .live)
 struct ExactlyOnceTests {
-    @Test("a key gets its first answer or error after a move and a crash", arguments: Keeping.allCases)
+    @Test("a key gets its first answer or error after a move and a crash", arguments: Keeping.tried)
     func keys(keeping: Keeping) async throws {
         try await keeping.run([Purse.self]) { cluster in
             let purse = try await cluster.hub.start(Purse.self, id: "p")
@@ -48,7 +48,7 @@ struct ExactlyOnceTests {
         }
     }
 
-    @Test("sends arrive once and in order while both sides move and crash", arguments: Keeping.allCases)
+    @Test("sends arrive once and in order while both sides move and crash", arguments: Keeping.tried)
     func sends(keeping: Keeping) async throws {
         try await keeping.run([Purse.self]) { cluster in
             let (one, two) = (

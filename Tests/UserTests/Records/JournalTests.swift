@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Journals", .live)
 struct JournalTests {
-    @Test("a journal survives moves and crashes, with few snapshots", arguments: Keeping.allCases)
+    @Test("a journal survives moves and crashes, with few snapshots", arguments: Keeping.tried)
     func survives(keeping: Keeping) async throws {
         let log = Logbook()
         try await keeping.run([Scribe.self], log: log) { cluster in
@@ -73,7 +73,7 @@ struct JournalTests {
 
     @Test(
         "a key sets a timer that sends a change that is published, across sleep and a full crash",
-        arguments: [Keeping.sharedStore, .directories])
+        arguments: FullRun.cases([Keeping.sharedStore, .directories]))
     func together(keeping: Keeping) async throws {
         try await keeping.run([Scribe.self]) { cluster in
             func scribe(_ id: ChildID) throws -> Scribe {

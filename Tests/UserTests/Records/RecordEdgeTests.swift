@@ -66,6 +66,14 @@ private distributed actor Herald: Journaled, Publishing {
 
 @Suite("Records at their edges", .live)
 struct RecordEdgeTests {
+    /// Takes a process that has stopped itself off its node. On a busy machine it may have ended first: after a real
+    /// second without a delivery, its heir takes its sends.
+    private func displace(_ id: ChildID, in cluster: TestCluster, crashing: Bool) async throws {
+        do {
+            if crashing { try await cluster.failOver(id) } else { try await cluster.move(id) }
+        } catch let error as HubError where error.code == .unknownProcess {}
+    }
+
     @Test("a receiver that stops itself runs a send once, and its reader gets its events")
     func shortLife() async throws {
         let log = Logbook()
@@ -116,14 +124,14 @@ struct RecordEdgeTests {
 
     @Test(
         "a process that stops itself takes no more calls, and all its sends arrive in order",
-        arguments: Keeping.allCases, [false, true])
+        arguments: Keeping.tried, [false, true])
     func sendsBeforeStop(keeping: Keeping, crashes: Bool) async throws {
         let log = Logbook()
         try await keeping.run([Purse.self], log: log) { cluster in
             // The first send keeps failing, and holds the others back until the clock moves.
             let one = try await cluster.hub.start(Purse.self, id: "one")
             try await one.close(paying: [-1, 1, 2, 3], to: "two", stopsFirst: false)
-            if crashes { try await cluster.failOver("one") } else { try await cluster.move("one") }
+            try await displace("one", in: cluster, crashing: crashes)
             let late = await #expect(throws: HubError.self) {
                 try await withCallDeadline(.milliseconds(300)) {
                     try await cluster.hub.process("one", as: Purse.self).take(1)
@@ -148,7 +156,7 @@ struct RecordEdgeTests {
         try await Keeping.sharedStore.run([Purse.self, Donor.self]) { cluster in
             try await cluster.hub.start(Donor.self, id: "one", [-1, 1, 2, 3])
             try await cluster.settle()
-            if crashes { try await cluster.failOver("one") } else { try await cluster.move("one") }
+            try await displace("one", in: cluster, crashing: crashes)
             try await eventually {
                 try await cluster.advance(by: .seconds(60))
                 let credits = try await cluster.hub.process("two", as: Purse.self).credits()

@@ -3,11 +3,14 @@
 import Distributed
 import HubTesting
 import ProcessHub
+import TestSupport
 import Testing
 
 /// The settings under which a synchronous kind's state survives a crash.
 enum Keeping: CaseIterable, Sendable {
     case replicas, sharedStore, directories
+
+    static let tried = FullRun.cases([Keeping.sharedStore, .replicas, .directories])
 
     func run(
         _ kinds: [any HubProcess.Type], log: Logbook = Logbook(),

@@ -17,7 +17,7 @@ private distributed actor Crier: Publishing {
 
 @Suite("Subscriptions", .live)
 struct SubscriptionTests {
-    @Test("a reader misses nothing through moves and crashes, and a stop ends it", arguments: Keeping.allCases)
+    @Test("a reader misses nothing through moves and crashes, and a stop ends it", arguments: Keeping.tried)
     func follows(keeping: Keeping) async throws {
         try await keeping.run([Ticker.self]) { cluster in
             let ticker = try await cluster.hub.start(Ticker.self, id: "t")
@@ -52,7 +52,7 @@ struct SubscriptionTests {
 
     @Test(
         "a reader that was cut off gets what a sleeper published meanwhile",
-        arguments: [Keeping.sharedStore, .directories])
+        arguments: FullRun.cases([Keeping.sharedStore, .directories]))
     func unseenWake(keeping: Keeping) async throws {
         try await withTestCluster(store: keeping == .sharedStore ? .shared : .perNode) {
             ($0.processes, $0.partition) = ([Ticker.self], .majority)

@@ -34,7 +34,7 @@ private distributed actor Mute: Handover {
 struct TimerTests {
     @Test(
         "a timer fires once through a move and a crash, and its name replaces and cancels it",
-        arguments: Keeping.allCases)
+        arguments: Keeping.tried)
     func once(keeping: Keeping) async throws {
         try await keeping.run([Alarm.self]) { cluster in
             let alarm = try await cluster.hub.start(Alarm.self, id: "a")
@@ -57,7 +57,9 @@ struct TimerTests {
         }
     }
 
-    @Test("a timer wakes a sleeper after all nodes have crashed", arguments: [Keeping.sharedStore, .directories])
+    @Test(
+        "a timer wakes a sleeper after all nodes have crashed",
+        arguments: FullRun.cases([Keeping.sharedStore, .directories]))
     func sleeper(keeping: Keeping) async throws {
         let log = Logbook()
         try await keeping.run([Alarm.self], log: log) { cluster in
