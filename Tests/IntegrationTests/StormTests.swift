@@ -74,9 +74,10 @@ struct StormRunTests {
     func kills() async throws {
         let kills = Strict.limit(200, otherwise: 4)
         let patience = Strict.limit(15, otherwise: 120)
-        let storm = try await Program.run(
-            ["storm", "--children", "60", "--kills", "\(kills)", "--within", "\(patience)"], within: 1_200)
-        #expect(storm.status == 0, "\(storm.output)")
+        let storm = try await RunningProgram(
+            [Program.url.path, "storm", "--children", "60", "--kills", "\(kills)", "--within", "\(patience)"])
+        try await eventually("the end of the storm", within: 1_200) { !storm.isRunning }
+        #expect(try await storm.end().status == 0, "\(storm.output)")
         #expect(storm.output.contains("nothing lost"))
     }
 }
