@@ -56,21 +56,21 @@ extension HubProcess {
         try await schedule(name, at: first, every: period, deadline: deadline, isAligned: true, calendar: rule, call)
     }
 
-    /// Has the process call one of its own methods after a time. See ``schedule(_:at:deadline:_:)``.
+    /// Has the process call one of its own methods after a time. See `schedule(_:at:deadline:_:)`.
     ///
     /// - Parameters:
     ///   - name: a timer of this name is replaced.
     ///   - time: counted from now, on ``ProcessContext/clock``.
     ///   - deadline: how long the method may run; by default, the node's call deadline.
     ///   - call: makes one call to the given process, which is kept with its arguments.
-    /// - Throws: ``HubError`` as ``schedule(_:at:deadline:_:)`` does.
+    /// - Throws: ``HubError`` as `schedule(_:at:deadline:_:)` does.
     public func schedule<T>(
         _ name: String, after time: Duration, deadline: Duration? = nil, _ call: @Sendable (Self) async throws -> T
     ) async throws {
         try await schedule(name, at: actorSystem.calls.wall.later(by: time), every: nil, deadline: deadline, call)
     }
 
-    /// Has the process call one of its own methods again and again. See ``schedule(_:at:deadline:_:)``.
+    /// Has the process call one of its own methods again and again. See `schedule(_:at:deadline:_:)`.
     ///
     /// Ticks that pass while the process cannot run are not made up for: ``ProcessContext/missedTicks`` counts them.
     ///
@@ -80,7 +80,7 @@ extension HubProcess {
     ///   - first: the time of the first call; by default, one period from now.
     ///   - deadline: how long the method may run; by default, the node's call deadline.
     ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
-    /// - Throws: ``HubError`` as ``schedule(_:at:deadline:_:)`` does, or if the period is too short.
+    /// - Throws: ``HubError`` as `schedule(_:at:deadline:_:)` does, or if the period is too short.
     public func schedule<T>(
         _ name: String, every period: Duration, first: HubClock.Instant? = nil, deadline: Duration? = nil,
         _ call: @Sendable (Self) async throws -> T
