@@ -16,6 +16,9 @@ struct Rechecks: Sendable {
     /// A save's read may begin now, and so vouches for no later reply with up to these turns.
     mutating func saveReads(after turns: UInt64) { unsavedTurns = min(turns, .max - 1) + 1 }
 
+    /// No turn follows, and the store has acknowledged a snapshot with the last one. Its read vouches for all replies.
+    mutating func allTurnsChecked() { unsavedTurns = 0 }
+
     /// The number of the read that a reply must wait for. No reply overtakes an earlier one.
     mutating func number(forReplyAfter turns: UInt64) -> UInt64 {
         if turns < unsavedTurns { needed = begun + 1 }

@@ -289,6 +289,7 @@ extension DurabilityMachine {
         // Earlier snapshots stop counting as held, because `run()` changes the state without a turn.
         if isLast, flow.policy.isRestless || flow.isStopping { flow.source.renewed() }
         let number = flow.source.took(state.gate.version, isNews: isNews, at: now)
+        if isLast, flow.source.isCopied(state.gate.version) { flow.rechecks.allTurnsChecked() }
         flow.same = (isNews ? number : flow.same.since, state.gate.version)
         // A state-only instance may not know the child's specification.
         let spec = flow.child.idle == nil ? nil : flow.isStopping ? flow.latest?.child ?? flow.child : flow.child

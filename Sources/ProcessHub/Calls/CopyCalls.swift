@@ -64,22 +64,22 @@ extension CallServer {
         guard let copies = instance.copies, copies.isSynchronous else {
             return try await callLater(instance, method, arguments, result, frame)
         }
-        let limit = frame.limit ?? Clock.elapsed().advanced(by: callDeadline)
+        let reply = LocalReply(
+            of: instance, copies, to: method, in: frame.chain,
+            by: frame.limit ?? Clock.elapsed().advanced(by: callDeadline))
         do {
-            guard try await callLater(instance, method, arguments, result, frame) else { return false }
+            guard try await callLater(instance, method, arguments, result, frame, reply: reply) else { return false }
         } catch {
             if let error = error as? HubError,
                 error.outcome == .notExecuted || [.partitioned, .trapped].contains(error.code)
             {
                 throw error
             }
-            if !instance.runs(anyOf: frame.chain) { try await untilCopied(instance, copies, method, by: limit) }
+            try await reply.untilCopied(deadlines)
             throw error
         }
-        // A call-back is part of the outer turn. Ask only now, because that turn may have ended while this one waited.
-        if instance.runs(anyOf: frame.chain) { return true }
         do {
-            try await untilCopied(instance, copies, method, by: limit)
+            try await reply.untilCopied(deadlines)
         } catch {
             ResultForms.form(of: result.type)?.destroy(result.address)  // The caller will not take ownership.
             throw error
@@ -90,28 +90,53 @@ extension CallServer {
     /// Waits until the copies have what a closure of `withLocal` has changed, unless it is part of an outer turn.
     @usableFromInline
     func untilCopied(_ turn: LocalTurn) async throws {
-        guard let copies = turn.instance.copies, !turn.instance.runs(anyOf: CallFrame.current.chain) else { return }
-        try await untilCopied(
-            turn.instance, copies, nil, by: turn.scope.limit ?? Clock.elapsed().advanced(by: callDeadline))
+        guard let copies = turn.instance.copies else { return }
+        let limit = turn.scope.limit ?? Clock.elapsed().advanced(by: callDeadline)
+        try await LocalReply(of: turn.instance, copies, to: nil, in: CallFrame.current.chain, by: limit)
+            .untilCopied(deadlines)
+    }
+}
+
+/// The reply to a caller on the process's own node, which waits until the copies have the turn.
+///
+/// It begins to wait before the turn's snapshot is taken. A later one would need its own read of the fence.
+final class LocalReply: Sendable {
+    private let instance: Instance
+    private let copies: CopyFlow
+    private let method: MethodPlan?
+    private let chain: [TurnID]
+    private let limit: Instant
+    private let isWaiting = Atomic(false)
+    private let fault = Promise<HubError?>()
+
+    init(of instance: Instance, _ copies: CopyFlow, to method: MethodPlan?, in chain: [TurnID], by limit: Instant) {
+        (self.instance, self.copies, self.method, self.chain, self.limit) = (instance, copies, method, chain, limit)
     }
 
-    private func untilCopied(
-        _ instance: Instance, _ copies: CopyFlow, _ method: MethodPlan?, by limit: Instant
-    ) async throws {
-        let promise = Promise<HubError?>()
-        copies.afterCopied(by: limit) { loss in
-            promise.fulfill(
-                (loss ?? instance.lostLease).map {
-                    HubError(uncopied: "\(instance.id).\(TrapSite(turnOf: method).name)", $0)
-                })
+    private var place: String { "\(instance.id).\(TrapSite(turnOf: method).name)" }
+
+    /// A call back into a waiting process is part of the outer turn, unless that has ended meanwhile.
+    ///
+    /// - Returns: whether the reply waits.
+    @discardableResult
+    func turnEnded() -> Bool {
+        if instance.runs(anyOf: chain) { return false }
+        if isWaiting.exchange(true, ordering: .relaxed) { return true }
+        copies.afterCopied(by: limit) { [self] loss in
+            fault.fulfill((loss ?? instance.lostLease).map { HubError(uncopied: place, $0) })
         }
-        let isLate: @Sendable () -> Void = {
-            let text = "\(instance.id).\(TrapSite(turnOf: method).name): the state was not replicated in time"
-            promise.fulfill(HubError(.deadlineExceeded, text, outcome: .unknown))
+        return true
+    }
+
+    func untilCopied(_ deadlines: Deadlines) async throws {
+        guard turnEnded() else { return }
+        let isLate: @Sendable () -> Void = { [self] in
+            fault.fulfill(
+                HubError(.deadlineExceeded, "\(place): the state was not replicated in time", outcome: .unknown))
         }
         let timer = deadlines.add(.action(isLate), at: limit)
         defer { deadlines.cancel(timer) }
-        if let fault = await promise.value() { throw fault }
+        if let fault = await fault.value() { throw fault }
     }
 }
 

@@ -19,11 +19,12 @@ extension CallServer {
     ///
     /// - Parameters:
     ///   - isAwaited: whether a reply will wait for the copies.
+    ///   - local: the reply to a caller on this node, if it waits for the copies.
     ///   - wire: the call from the wire, its answer, and whether that is only safe once the copies have the turn.
     @discardableResult
     @inline(__always)
     func endTurn(
-        _ scope: TurnScope, of instance: Instance, isAwaited: Bool,
+        _ scope: TurnScope, of instance: Instance, isAwaited: Bool, local: LocalReply? = nil,
         wire: (call: WireCall, answer: Answer, isCopied: Bool)? = nil
     ) -> AfterTurn {
         scope.end()
@@ -35,6 +36,7 @@ extension CallServer {
         if !finished.takesSnapshot { instance.copies?.copyChanges() }
         // Before the reply, so that readers are shown the events that the reply shows.
         record?.turnEnded(noted?.commit, in: instance)
+        local?.turnEnded()
         if let (call, answer, isCopied) = wire {
             memory.remember(call, growth: finished.growth, at: Clock.elapsed(), sweeping: deadlines)
             if isCopied { reply(call, answer, finished.epoch) } else { self.answer(call, answer, finished.epoch) }

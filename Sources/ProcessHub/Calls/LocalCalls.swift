@@ -9,6 +9,8 @@ internal import Synchronization
 struct LocalTurn: Sendable {
     let instance: Instance
     let scope: TurnScope
+    /// Set if the caller will wait for the copies.
+    var reply: LocalReply?
 
     var actor: any DistributedActor { instance.actor }
     @usableFromInline var process: AnyObject { instance.actor as AnyObject }
@@ -75,10 +77,12 @@ extension CallServer {
     ///
     /// - Returns: `false` if the process has moved.
     func callLater(
-        _ instance: Instance, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace, _ frame: CallFrame
+        _ instance: Instance, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace, _ frame: CallFrame,
+        reply: LocalReply? = nil
     ) async throws -> Bool {
         Placement.waitsForHub()
-        guard case .entered(let turn) = try await enter(instance, frame, method) else { return false }
+        guard case .entered(var turn) = try await enter(instance, frame, method) else { return false }
+        turn.reply = reply
         if frame.boundsLocalTurns || instance.mayInterrupt(method) {
             try await runInTask(turn, method, arguments, result, until: frame.boundsLocalTurns ? frame.limit : nil)
         } else {
@@ -243,7 +247,8 @@ extension CallServer {
     @usableFromInline
     func leave(_ turn: LocalTurn) throws {
         let (scope, instance) = (turn.scope, turn.instance)
-        guard endTurn(scope, of: instance, isAwaited: true).wasInterrupted || !instance.isOwned else {
+        guard endTurn(scope, of: instance, isAwaited: true, local: turn.reply).wasInterrupted || !instance.isOwned
+        else {
             return
         }
         throw HubError(interrupted: "\(instance.id)" + (scope.method.map { ".\($0.name)" } ?? ""))

@@ -46,6 +46,7 @@ extension Instances: InstanceHost {
             instance.state.withLock { $0.errands.readers.removeValue(forKey: reader) }?.fulfill(result)
         case .stopping: instance.copies?.stopping()
         case .copyLast(let state): instance.copies?.took(state, isLast: true)
+        case .begin(.awaitCopies, let id): awaitCopies(id, of: instance)
         case .begin(let work, let id):
             // Detached, so it inherits no deadline, call chain or priority. The instance keeps its time limit.
             let handle = TurnHandle()

@@ -29,14 +29,16 @@ extension Instances {
             result = .stateLabelled(id, await keeper.label(state, of: flow.id))
         case (.recover(let start), let flow?, let keeper?):
             result = .recovered(id, await keeper.recover(start.activating(flow.child)))
-        case (.awaitCopies, let flow?, _):
-            return flow.afterCopied(by: nil) {
-                instance.post(.stateCopied(id, $0 == nil, callersWait: flow.callersWait))
-            }
-        case (.label, _, _), (.recover, _, _), (.awaitCopies, _, _):
-            preconditionFailure("only an instance with copies asks them")
+        case (.awaitCopies, _, _): return awaitCopies(id, of: instance)
+        case (.label, _, _), (.recover, _, _): preconditionFailure("only an instance with copies asks them")
         }
         instance.post(result)
+    }
+
+    /// It needs no task.
+    func awaitCopies(_ id: WorkID, of instance: Instance) {
+        guard let flow = instance.copies else { preconditionFailure("only an instance with copies asks them") }
+        flow.afterCopied(by: nil) { instance.post(.stateCopied(id, $0 == nil, callersWait: flow.callersWait)) }
     }
 
     /// Briefly pauses an instance between turns and takes its state.

@@ -64,8 +64,21 @@ final class WakeCostTests {
         call(1, changes: changes)
         try answer(.fence(Self.epochs[1]))
         tell(.took(1, state(under: activating.epoch), changed: turns, isLast: true))
+        call(2, changes: false)
         tell(.ended(1, .other))
-        #expect(released == [1] && asked.isEmpty)
+        #expect(released == [1, 2] && asked.isEmpty)
+    }
+
+    @Test("the last state vouches for no turn that the store has not seen")
+    func lastTurn() throws {
+        call(1, changes: true)
+        try answer(.fence(Self.epochs[1]))
+        var last = state(under: activating.epoch)
+        last.gate.version += 1
+        tell(.took(1, last, changed: turns, isLast: true))
+        call(2, changes: false)
+        while !asked.isEmpty { try answer(.fence(Self.epochs[2])) }
+        #expect(released == [1])
     }
 
     @Test("a process that nobody calls is saved a moment later")
