@@ -22,7 +22,8 @@ final class Deadlines: Sendable {
         /// What each timer is for, by its index.
         var items: [Item?] = []
         var due: [Int32] = []
-        var isTurning = false
+        /// When the wheel is looked at next.
+        var alarm: Instant?
 
         mutating func add(_ item: Item, at instant: Instant) -> TimerID {
             let timer = slots.add(at: instant)
@@ -45,12 +46,24 @@ final class Deadlines: Sendable {
             }
             due.removeAll(keepingCapacity: true)
         }
+
+        /// Sets the alarm for the next timer.
+        ///
+        /// - Returns: `nil` if there is none, or the alarm rings soon enough.
+        mutating func rearm(at now: Instant) -> Instant? {
+            guard let next = slots.nextWake else { return nil }
+            let time = min(
+                max(next, now.advanced(by: Deadlines.shortestSleep)), now.advanced(by: Deadlines.longestSleep))
+            if let alarm, alarm <= time { return nil }
+            alarm = time
+            return time
+        }
     }
 
+    /// Timers that are due within this time share one wake-up.
     private static let shortestSleep: Duration = .milliseconds(2)
-    private static let longestSleep: Duration = .milliseconds(10)
-    /// Polling stops after this many consecutive polls of an empty wheel, until a timer is added.
-    private static let idleLooks = 100
+    /// The loop's clock may stand still while the system sleeps.
+    private static let longestSleep: Duration = .milliseconds(250)
 
     private let state = Mutex(State(slots: TimerSlots(tick: .milliseconds(1), startingAt: Clock.elapsed())))
     private let handler = Mutex<Callback<Item>?>(nil)
@@ -61,11 +74,12 @@ final class Deadlines: Sendable {
     }
 
     func add(_ item: Item, at instant: Instant) -> TimerID {
-        let (timer, mustTurn) = state.withLock { state in
-            defer { state.isTurning = true }
-            return (state.add(item, at: instant), !state.isTurning)
+        let (timer, alarm) = state.withLock { state in
+            let timer = state.add(item, at: instant)
+            if let alarm = state.alarm, alarm <= instant { return (timer, Instant?.none) }
+            return (timer, state.rearm(at: Clock.elapsed()))
         }
-        if mustTurn { turn() }
+        set(alarm)
         return timer
     }
 
@@ -74,36 +88,23 @@ final class Deadlines: Sendable {
         _ = state.withLock { $0.cancel(timer) }
     }
 
-    /// Polls the wheel until it has been empty for `looksLeft` polls.
-    private func turn(looksLeft: Int = Deadlines.idleLooks) {
-        LoopTimer.after(sleep()) { self.look(looksLeft: looksLeft) }
+    private func set(_ alarm: Instant?) {
+        if let alarm { LoopTimer.after(Clock.elapsed().duration(to: alarm)) { self.ring(alarm) } }
     }
 
-    private func look(looksLeft: Int) {
+    /// Does nothing if an earlier alarm has taken the place of this one.
+    private func ring(_ alarm: Instant) {
         var due: [Item] = []
-        let isEmpty = state.withLock { state in
-            state.advance(to: Clock.elapsed(), into: &due)
-            return state.slots.count == 0
+        let next = state.withLock { state -> Instant? in
+            guard state.alarm == alarm else { return nil }
+            let now = Clock.elapsed()
+            state.alarm = nil
+            state.advance(to: now, into: &due)
+            return state.rearm(at: now)
         }
+        set(next)
         if !due.isEmpty, let handler = handler.withLock({ $0 }) {
             for item in due { handler(item) }
-        }
-        guard isEmpty else { return turn() }
-        if looksLeft > 1 || !rest() { turn(looksLeft: max(1, looksLeft - 1)) }
-    }
-
-    private func sleep() -> Duration {
-        let next = state.withLock { $0.slots.nextWake }
-        guard let next else { return Self.longestSleep }
-        return min(max(Clock.elapsed().duration(to: next), Self.shortestSleep), Self.longestSleep)
-    }
-
-    /// - Returns: whether the wheel is still empty, so polling can stop.
-    private func rest() -> Bool {
-        state.withLock { state in
-            guard state.slots.count == 0 else { return false }
-            state.isTurning = false
-            return true
         }
     }
 }

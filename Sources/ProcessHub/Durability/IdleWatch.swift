@@ -11,6 +11,8 @@ final class IdleWatch: Sendable {
     private let instances: Instances
     private let hasStore: Bool
     private let watched = Mutex<[FlowID: (instance: Instance, idleness: Idleness)]>([:])
+    /// The instances to look at, by the nanoseconds of their sweep.
+    private let sweeps = Mutex<[Int64: [FlowID]]>([:])
     private let window = Mutex(SleepWindow())
 
     init(_ driver: Driver<DurabilityMachine>, _ instances: Instances, hasStore: Bool) {
@@ -66,11 +68,20 @@ final class IdleWatch: Sendable {
     }
 
     private func look(at flow: FlowID, on instant: Instant) {
-        _ = instances.calls.deadlines.add(.action { [weak self] in self?.isDue(flow) }, at: instant)
+        let step = Limits.tickSpacing.wholeNanoseconds
+        let time = instant.advanced(by: .nanoseconds(step - 1)).nanoseconds / step * step
+        let isFirst = sweeps.withLock { sweeps in
+            defer { sweeps[time, default: []].append(flow) }
+            return sweeps[time] == nil
+        }
+        guard isFirst else { return }
+        _ = instances.calls.deadlines.add(.action { [weak self] in self?.sweep(time) }, at: Instant(nanoseconds: time))
     }
 
-    private func isDue(_ flow: FlowID) {
-        if let (finding, next) = look(at: flow), finding != .sleeps { look(at: flow, on: next) }
+    private func sweep(_ time: Int64) {
+        for flow in sweeps.withLock({ $0.removeValue(forKey: time) }) ?? [] {
+            if let (finding, next) = look(at: flow), finding != .sleeps { look(at: flow, on: next) }
+        }
     }
 
     private func look(at flow: FlowID, isUrgent: Bool = false) -> (Idleness.Finding, next: Instant)? {
