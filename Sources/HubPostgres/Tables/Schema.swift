@@ -23,7 +23,7 @@ enum Schema {
             write(after: ownerLocks, removed: lazyRemoval), writeAndRead, claim(after: firstGrants),
             release(by: releaseOfAll), keptPlans,
         ].joined(separator: "\n"),
-        fields,
+        fields, compression,
     ]
 
     static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
@@ -235,6 +235,19 @@ enum Schema {
             where (cluster, hub, part, child) = (_cluster, wanted.hub, wanted.part, wanted.child)
                 and length(value) <= _bytes
             limit 1 for share skip locked) stored;
+        """
+
+    /// PostgreSQL 14 can be built with lz4, which is several times quicker than its own method. An operator's choice stays.
+    private static let compression = """
+        if exists (select from pg_settings where name = 'default_toast_compression' and 'lz4' = any (enumvals)) then
+            if exists (
+                select from pg_attribute
+                where attrelid = 'process_hub_records'::regclass and attname = 'value' and attcompression = ''
+            ) then
+                perform set_config('lock_timeout', '1s', true);
+                execute 'alter table process_hub_records alter value set compression lz4';
+            end if;
+        end if;
         """
 
     private static let hubLocks = """
