@@ -16,7 +16,13 @@ let settings: [SwiftSetting] = [
 let package = Package(
     name: "benchmarks",
     platforms: [.macOS(.v15)],
-    traits: [.trait(name: "Postgres", description: "The cases that keep states in PostgreSQL. Needs libpq.")],
+    traits: [
+        .default(enabledTraits: ["Admin"]),
+        .trait(name: "Admin", description: "The gateway, which the library builds only with this trait."),
+        .trait(
+            name: "Postgres", description: "The cases that keep states in PostgreSQL. Needs libpq.",
+            enabledTraits: ["Admin"]),
+    ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
@@ -25,6 +31,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
+        .package(url: "https://github.com/apple/swift-http-types", from: "1.4.0"),
     ],
     targets: [
         .target(
@@ -63,6 +71,21 @@ let package = Package(
             name: "HubPostgres",
             dependencies: ["HubCore", "HubStores", .target(name: "CPostgres", condition: .when(traits: ["Postgres"]))],
             swiftSettings: settings),
+        .target(name: "HubClient", swiftSettings: settings),
+        .target(
+            name: "HubHTTP", dependencies: ["HubCore", .product(name: "HTTPTypes", package: "swift-http-types")],
+            swiftSettings: settings),
+        .target(
+            name: "HubGateway",
+            dependencies: [
+                "ProcessHub", "HubClient", "HubHTTP",
+                .product(name: "Hummingbird", package: "hummingbird"),
+                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ],
+            resources: [.embedInCode("client.js")], swiftSettings: settings),
         .target(name: "Harness", swiftSettings: settings),
         .target(
             name: "Floors",
@@ -76,7 +99,11 @@ let package = Package(
         .executableTarget(
             name: "HubBenchmarks",
             dependencies: [
-                "Harness", "Floors", "HubCore", "HubPostgres", "HubWire", "HubTransport", "ProcessHub",
+                "Harness", "Floors", "HubCore", "HubPostgres", "HubWire", "HubTransport", "ProcessHub", "HubClient",
+                "HubGateway",
+                .product(name: "Hummingbird", package: "hummingbird"),
+                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: settings),

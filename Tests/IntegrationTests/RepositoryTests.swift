@@ -188,6 +188,7 @@ struct RepositoryTests {
         arguments: [
             "Benchmarks/Sources/CSwiftRuntime", "Benchmarks/Sources/HubCore", "Benchmarks/Sources/HubTransport",
             "Benchmarks/Sources/HubStores", "Benchmarks/Sources/CPostgres", "Benchmarks/Sources/HubPostgres",
+            "Benchmarks/Sources/HubClient", "Benchmarks/Sources/HubHTTP", "Benchmarks/Sources/HubGateway",
             "Benchmarks/Sources/HubWire", "Benchmarks/Sources/ProcessHub", "Fuzz/Sources/HubCore",
             "Fuzz/Sources/HubStores", "Fuzz/Sources/HubWire", "Fuzz/Sources/ValueFuzz/Shapes.swift",
         ])

@@ -4,6 +4,8 @@
 public enum Metric: String, CaseIterable, Sendable {
     /// Operations per second of wall-clock time.
     case rate
+    /// Operations per second of the nodes' CPU time.
+    case core
     /// Median time of one operation, in nanoseconds.
     case p50
     /// The time that 99 of 100 operations stay below, in nanoseconds.
@@ -17,14 +19,14 @@ public enum Metric: String, CaseIterable, Sendable {
 
     /// Whether `left` is preferred as a case's headline metric.
     static func tellsMore(_ left: Metric, _ right: Metric) -> Bool {
-        let order: [Metric] = [.p50, .rate, .bytes, .cpu, .p99, .peer]
+        let order: [Metric] = [.p50, .rate, .bytes, .cpu, .p99, .peer, .core]
         return (order.firstIndex(of: left) ?? 0) < (order.firstIndex(of: right) ?? 0)
     }
 
     /// The figure with its unit, in three or four digits.
     public func text(_ value: Double) -> String {
         switch self {
-        case .rate: Self.scaled(value, units: ["/s", "k/s", "M/s"])
+        case .rate, .core: Self.scaled(value, units: ["/s", "k/s", "M/s"])
         case .p50, .p99, .cpu, .peer: Self.scaled(value, units: ["ns", "µs", "ms", "s"])
         case .bytes: "\(Int(value.rounded())) B"
         }

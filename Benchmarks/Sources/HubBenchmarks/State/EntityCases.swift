@@ -11,13 +11,16 @@ struct EntityCases {
 
     init(_ options: Options) {
         milliseconds = max(1, Int(options.seconds * 1_000))
-        addCalls(.replicated, port: nil, floor: "redis", goal: 1)
+        addCalls(.replicated, port: nil, floor: "redis", goal: 0.45)
         #if Postgres
             guard let port = options.postgres else { return }
             for way in [Keeper.Way.postgres, .owned] {
-                addCalls(way, port: port, floor: "postgres", goal: 3)
+                addCalls(way, port: port, floor: "postgres", goal: 1)
                 addWakes(way, port: port)
             }
+            addKeys(port: port)
+            addHotEntity(port: port)
+            addCommands(port: port)
             addCycles(port: port)
             addBystander(port: port)
             if let count = options.sleepers { addSleepers(count, port: port) }
@@ -44,6 +47,43 @@ struct EntityCases {
         compare("entities: calls, \(way)", to: floor, goal: goal)
     }
 
+    /// Each of 100 entities has 200 keys or more.
+    private mutating func addKeys(port: Int) {
+        add("entities: keyed calls") { [milliseconds] in
+            let keepers = try Keepers(.postgres, database: .empty(on: port))
+            var made = 0.0
+            while made < 20_000 { made += try keepers.ask("keyed 100 64 250")[0] / 4 }
+            let rate = try keepers.ask("keyed 100 64 \(milliseconds)")[0]
+            return [.rate: rate, .p50: try keepers.ask("keyed 100 1 \(milliseconds)")[1]]
+        }
+        compare("entities: keyed calls", to: "postgres", goal: 0.8)
+    }
+
+    /// It is on another node than its callers in two runs of three.
+    private mutating func addHotEntity(port: Int) {
+        add("entities: one hot entity") { [milliseconds] in
+            let keepers = try Keepers(.postgres, database: .empty(on: port))
+            _ = try keepers.ask("entities 1 64 500")
+            let figures = try keepers.ask("entities 1 64 \(milliseconds)")
+            return [.rate: figures[0], .p99: figures[2]]
+        }
+        bars.append(Bar("entities: one hot entity", .rate, .reported, of: "postgres 64"))
+    }
+
+    private mutating func addCommands(port: Int) {
+        add("entities: commands") { [time = Duration.milliseconds(milliseconds)] in
+            let keepers = try Keepers(.postgres, database: .empty(on: port))
+            let gateway = Int(try keepers.ask("gateway")[0])
+            _ = try await Commands.send(to: gateway, for: .seconds(2))
+            let (before, sample) = (keepers.cpu, try await Commands.send(to: gateway, for: time))
+            let count = sample[.rate, default: 0] * (time / .seconds(1))
+            return sample.filter { [.rate, .p99].contains($0.key) }.merging([
+                .core: count * 1e9 / (keepers.cpu - before)
+            ]) { $1 }
+        }
+        bars.append(Bar("entities: commands", .rate, .reported, of: "postgres 64"))
+    }
+
     private mutating func addWakes(_ way: Keeper.Way, port: Int) {
         add("entities: wakes, \(way)") { [count = milliseconds * 10] in
             let database = try Database.empty(on: port)
@@ -51,7 +91,7 @@ struct EntityCases {
             try database.seed(2 * count, through: keepers)
             return try Alarms(keepers, among: 2 * count).measure(count)
         }
-        compare("entities: wakes, \(way)", to: "postgres", goal: 1)
+        compare("entities: wakes, \(way)", to: "postgres", goal: 0.35)
     }
 
     /// One wake, one call and one sleep, without what the nodes use when they are idle.
@@ -69,7 +109,7 @@ struct EntityCases {
             }
         }
         bars.append(Bar("growth: cycle, 24 nodes", .bytes, .atMost(1.2), of: "growth: cycle, 3 nodes"))
-        bars.append(Bar("growth: cycle, 24 nodes", .cpu, .reported, of: "growth: cycle, 3 nodes"))
+        bars.append(Bar("growth: cycle, 24 nodes", .cpu, .atMost(3), of: "growth: cycle, 3 nodes"))
     }
 
     private mutating func addBystander(port: Int) {

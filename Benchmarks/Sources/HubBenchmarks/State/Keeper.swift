@@ -2,6 +2,7 @@
 
 internal import Distributed
 internal import Floors
+internal import Foundation
 internal import Harness
 internal import HubPostgres
 internal import ProcessHub
@@ -60,6 +61,7 @@ struct Keeper: Sendable {
             cluster: ClusterName(words[2]), logger: .quiet)
         let hub = try Hub("bench", on: node) {
             $0.processes = [Tally.self, EntityTally.self, Cart.self, Book.self, Bell.self, Radio.self, Dozer.self]
+            $0.processes.append(Notebook.self)
             if words[0] == bystander { $0.processes = [] }
             if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
@@ -96,6 +98,13 @@ struct Keeper: Sendable {
         case "entities":
             let tallies = (0..<numbers[0]).map { hub[EntityTally.self, "\($0)"] }
             return try await measure(numbers) { _ = try await tallies[$0].add() }
+        case "keyed":
+            let tallies = (0..<numbers[0]).map { hub[EntityTally.self, "\($0)"] }
+            return try await measure(numbers) { place in
+                let key = "0000-0000-0000-0000-" + String(UInt64.random(in: 1 << 60 ... .max), radix: 16)
+                _ = try await withIdempotencyKey(key, born: Date()) { try await tallies[place].add() }
+            }
+        case "gateway": return [Double(try await Commands.serve(hub))]
         case "wake":
             try await callEach(numbers[0], callers: numbers[1]) {
                 _ = try await hub.process(id($0), as: Cart.self, orStart: .init(), idle: .seconds(3)).add()

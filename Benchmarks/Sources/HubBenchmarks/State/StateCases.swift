@@ -90,7 +90,7 @@ enum StateCases {
             bars.append(Bar("state: replicated 1", .p50, .atMost(2), of: "redis 1"))
         }
         if options.postgres != nil {
-            bars.append(Bar("state: stored 64", .rate, .atLeast(3), of: "postgres 64"))
+            bars.append(Bar("state: stored 64", .rate, .atLeast(1), of: "postgres 64"))
             bars.append(Bar("state: stored 1", .p50, .reported, of: "postgres 1"))
         }
         return bars

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import Floors
+internal import Foundation
+internal import HTTPTypes
+internal import Harness
+internal import HubClient
+internal import HubGateway
+internal import Hummingbird
+internal import NIOCore
+internal import ProcessHub
+internal import Synchronization
+
+/// An entity that keeps the last note that an app has sent.
+distributed actor Notebook: Entity {
+    var state = Tally.State(ballast: "")
+
+    distributed func write(_ note: String) -> Int {
+        (state.count, state.ballast) = (state.count + 1, note)
+        return state.count
+    }
+}
+
+/// Commands as an app sends them: over HTTP to the gateway, each with its own key.
+enum Commands {
+    private struct User: Identifiable { let id: String }
+
+    private static let write = Command<String, Int, Never>("note.write")
+    private static let bodyBytes = 550
+
+    /// Serves the gateway until the program ends.
+    ///
+    /// - Returns: its port.
+    static func serve(_ hub: Hub) async throws -> Int {
+        var limits = GatewayLimits()
+        (limits.requestsPerSecond, limits.newIDsPerSecond) = (1e6, 1e6)
+        let router = Router()
+        let gateway = Gateway(hub, on: router, limits: limits) { request, _ in
+            request.headers[.authorization].map(User.init)
+        }
+        try gateway[Notebook.self].expose(write, allow: { _, _ in true }) { book, note, _ in try await book.write(note)
+        }
+        let (ports, bound) = AsyncStream.makeStream(of: Int?.self)
+        let application = Application(
+            router: router, configuration: .init(address: .hostname("127.0.0.1", port: 0)),
+            onServerRunning: { bound.yield($0.localAddress?.port) }, logger: .quiet)
+        Task {
+            defer { bound.finish() }
+            try await application.run()
+        }
+        guard case let port?? = await ports.first(where: { _ in true }) else { throw WrongAnswer() }
+        return port
+    }
+
+    /// Has 64 users write to 1 000 entities in turn.
+    static func send(to port: Int, for time: Duration) async throws -> Sample {
+        var connected: [HTTPCaller] = []
+        for _ in 0..<64 { connected.append(try await HTTPCaller(port: port)) }
+        let (callers, next) = (connected, Atomic(0))
+        return try await Callers(callers.count, timesEach: true).run(for: time) { caller in
+            let (id, born) = (next.add(1, ordering: .relaxed).oldValue % 1_000, Int(Date().timeIntervalSince1970 * 1e3))
+            let start = #"{"name":"\#(write.name)","id":"\#(id)","key":"\#(UUID())","born":\#(born),"input":""#
+            let note = String(repeating: "n", count: bodyBytes - start.utf8.count - 2)
+            try await callers[caller].post(start + note + #""}"#, to: "/hub/v1/call", token: "user-\(caller)")
+        }
+    }
+}
