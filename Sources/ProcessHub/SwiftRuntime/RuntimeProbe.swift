@@ -16,8 +16,10 @@ distributed actor RuntimeProbe {
 
     /// `nil` unless its types are read correctly.
     static let plan: ExecutionPlan? = {
+        // Not `elementsEqual(_:by: ==)`, for which Swift 6.2 needs a type that its runtime cannot make, and crashes.
         guard let function, let types = function.signature, types.actor == RuntimeProbe.self,
-            types.result == [String].self, types.parameters.elementsEqual([Int.self, ChildID.self], by: ==)
+            types.result == [String].self, types.parameters.count == 2,
+            types.parameters[0] == Int.self, types.parameters[1] == ChildID.self
         else { return nil }
         return ExecutionPlan(of: function)
     }()
