@@ -24,7 +24,7 @@ struct EntityTests {
             try await cluster.failOver("Jar:ada")
             try await cluster.advance(by: .seconds(600))
             #expect(cluster.hub.knownChildren().isEmpty == (keeping != .replicas))
-            #expect(try await [jar.sum, cluster.jar("\u{301}b:c").sum] == [1, 2])
+            #expect(try await [jar.sum, cluster.jar("\u{301}b:c").sum] == [1, 2] as [Int])
             #expect(try await cluster.jar("\u{301}b:c").name == "\u{301}b:c")
             #expect(try await diary.entries == [1])
             try await cluster.hub.stop(jar.id.child)
@@ -51,13 +51,13 @@ struct EntityTests {
             for one in [jar, local] { try await one.cast { try await $0.perform(deeds) } }
             await #expect(throws: RemoteError.self) { try await jar.perform([.add(100), .sendTwo(other)]) }
             try await cluster.advance(by: .seconds(60))
-            #expect(try await [jar.sum, other.sum] == [3, 10])
+            #expect(try await [jar.sum, other.sum] == [3, 10] as [Int])
             #expect(try await [events.next()?.value, events.next()?.value] == [1, 2])
             try await jar.perform([.attempt(jar, [.add(4), .decline])])
             #expect(try await jar.sum == 7, "only the outermost call is undone")
             try await jar.perform([.stop, .send(other, [.add(1)])])
             try await cluster.settle()
-            #expect(try await [jar.sum, other.sum] == [0, 11])
+            #expect(try await [jar.sum, other.sum] == [0, 11] as [Int])
         }
     }
 
@@ -70,7 +70,7 @@ struct EntityTests {
             try await jar.perform(deeds)
             try await cluster.jar("waiter").perform([.awaitSum(other, 1)])
             try await cluster.settle()
-            #expect(try await [jar.sum, other.sum] == [10, 1])
+            #expect(try await [jar.sum, other.sum] == [10, 1] as [Int])
             #if DEBUG
                 await #expect(throws: (any Error).self) { try await cluster.hub[Diary.self, "a"].scribble() }
                 #expect(try await cluster.hub[Diary.self, "a"].entries == [])
@@ -90,7 +90,7 @@ struct EntityTests {
             try await jar.perform([.timer("t", [.add(1), .cancel("t"), .decline]), .send(other, [.add(1), .decline])])
             try await cluster.advance(by: .seconds(60))
             #expect(try await cluster.hub.pending(of: "Jar:a").timers.map(\.failures) == [1])
-            #expect(try await [jar.sum, other.sum] == [0, 1])
+            #expect(try await [jar.sum, other.sum] == [0, 1] as [Int])
         }
     }
 
@@ -101,11 +101,11 @@ struct EntityTests {
             try await jar.perform([.order(other, [.add(1)]), .order(other, [.add(5), .decline])])
             try? await jar.perform([.order(other, [.add(5)]), .awaitSum(other, 1), .decline])
             try await cluster.jar("waiter").perform([.awaitSum(jar, 11)])
-            #expect(try await [jar.sum, other.sum] == [11, 1])
+            #expect(try await [jar.sum, other.sum] == [11, 1] as [Int])
             for _ in 1...2 {
                 try await withIdempotencyKey("k") { try await jar.perform([.send(other, [.add(1)]), .stop]) }
                 try await cluster.settle()
-                #expect(try await [jar.sum, other.sum] == [0, 2])
+                #expect(try await [jar.sum, other.sum] == [0, 2] as [Int])
                 try await cluster.move("Jar:a")
             }
         }
@@ -225,7 +225,7 @@ struct EntityTests {
             try await cluster.hub.stop("Jar:a")
             _ = try await cluster.jar("a").sum
             _ = try await cluster.hub.restoreBackup(from: path, options: .init(existing: .overwrite))
-            #expect(try await [cluster.jar("a").sum, cluster.jar("blank").sum] == [1, 0])
+            #expect(try await [cluster.jar("a").sum, cluster.jar("blank").sum] == [1, 0] as [Int])
         }
     }
 

@@ -135,10 +135,10 @@ final class BackupTests: Sendable {
             let error = await #expect(throws: HubError.self) { try await hub.restoreBackup(from: file) }
             #expect(error?.code == .alreadyStarted && hub.knownChild(awake[0]) == nil)
             #expect(try await hub.restoreBackup(from: file, options: .init(existing: .keep)) == 1)
-            #expect(try await [coins(awake[0], in: hub), coins(awake[1], in: hub)] == [7, 8])
+            #expect(try await [coins(awake[0], in: hub), coins(awake[1], in: hub)] == [7, 8] as [Int])
             let before = try #require(hub.knownChild(awake[1])?.host?.epoch)
             #expect(try await hub.restoreBackup(from: file, options: .init(existing: .overwrite, only: awake[1])) == 1)
-            #expect(try await [coins(awake[1], in: hub), coins(awake[2], in: hub)] == [7, 8])
+            #expect(try await [coins(awake[1], in: hub), coins(awake[2], in: hub)] == [7, 8] as [Int])
             #expect(try #require(hub.knownChild(awake[1])?.host?.epoch) > before)
             await #expect(throws: BackupError.self) {
                 try await hub.restoreBackup(from: file, options: .init(only: "nobody"))
