@@ -10,5 +10,5 @@ entities=Sources/HubAdmin/Dashboard/entities.js
 # A Node.js that is not Debian's does not look for Debian's modules.
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
     $client $entities
-tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --typeRoots dev --target es2019 --lib es2019,dom $client
-tsc --noEmit --allowJs --strict --skipLibCheck --typeRoots dev --target es2020 --lib es2020,dom,dom.iterable $entities
+tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --typeRoots dev/checks --target es2019 --lib es2019,dom $client
+tsc --noEmit --allowJs --strict --skipLibCheck --typeRoots dev/checks --target es2020 --lib es2020,dom,dom.iterable $entities
