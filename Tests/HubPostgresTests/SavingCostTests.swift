@@ -19,7 +19,7 @@
         init(_ address: String) { driver = LibpqDriver(address) }
 
         func rows(of statement: String, _ parameters: [PostgresParameter]) async throws -> [[[UInt8]]] {
-            if statement.contains("process_hub_read("), case .list(let hubs) = parameters[1],
+            if statement.hasPrefix("select * from process_hub_read("), case .list(let hubs) = parameters[1],
                 hubs.contains(where: { String(decoding: $0, as: UTF8.self).hasSuffix("\tfences") })
             {
                 count.add(1, ordering: .relaxed)
