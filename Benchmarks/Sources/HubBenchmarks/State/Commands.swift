@@ -57,7 +57,8 @@ enum Commands {
     static func send(to port: Int, for time: Duration) async throws -> Sample {
         var connected: [HTTPCaller] = []
         for _ in 0..<64 { connected.append(try await HTTPCaller(port: port)) }
-        let (callers, next) = (connected, Atomic(0))
+        let callers = connected
+        let next = Atomic(0)
         return try await Callers(callers.count, timesEach: true).run(for: time) { caller in
             let (id, born) = (next.add(1, ordering: .relaxed).oldValue % 1_000, Int(Date().timeIntervalSince1970 * 1e3))
             let start = #"{"name":"\#(write.name)","id":"\#(id)","key":"\#(UUID())","born":\#(born),"input":""#
