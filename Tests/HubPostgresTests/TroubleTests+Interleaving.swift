@@ -148,6 +148,30 @@
             try await granted
             #expect(try await a.store.write([record]) == [record.key])
         }
+
+        @Test("the choice of lz4 gives way to a long transaction, and to an operator's own", .live)
+        func compression() async throws {
+            let a = try await Session("a", at: database.address)
+            let methods = "select enumvals from pg_settings where name = 'default_toast_compression'"
+            guard try await database.execute(methods).contains("lz4") else { return }
+            func methodAfterStart() async throws -> String {
+                #expect(try await PostgresStore(try OneConnection(database.address)).write([record]).isEmpty)
+                return try await database.execute(
+                    """
+                    select 'is ' || attcompression::text from pg_attribute
+                    where attrelid = 'process_hub_records'::regclass and attname = 'value'
+                    """)
+            }
+            let undo = "delete from process_hub_schema where version < -2; alter table process_hub_records alter value"
+            try await database.execute(undo + " set compression default")
+            try await a.run("begin")
+            try await a.run("select from process_hub_records")
+            #expect(try await methodAfterStart().hasSuffix("l") == false)
+            try await a.run("commit")
+            #expect(try await methodAfterStart() == "is l")
+            try await database.execute(undo + " set compression pglz")
+            #expect(try await methodAfterStart() == "is p")
+        }
     }
 
     // MARK: - Saves and fences in flight

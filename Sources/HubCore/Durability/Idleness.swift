@@ -18,6 +18,12 @@ package struct Idleness: Equatable, Sendable {
     /// When to look again.
     package private(set) var next: Instant
 
+    /// The first sweep from ``next`` on. One timer serves all instances of a sweep.
+    package var sweep: Instant {
+        let step = Limits.tickSpacing.wholeNanoseconds
+        return Instant(nanoseconds: next.advanced(by: .nanoseconds(step - 1)).nanoseconds / step * step)
+    }
+
     package init(_ idle: Duration, turns: UInt64, at now: Instant) {
         self.idle = idle
         self.turns = turns

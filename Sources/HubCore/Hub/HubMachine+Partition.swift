@@ -65,10 +65,13 @@ extension HubMachine {
         beginSweep()
     }
 
-    /// Refuses starts without quorum. A cluster that is still forming does not answer, so the requester retries.
+    /// Refuses starts without quorum. A cluster that is still forming does not answer, so the requester retries. Nor does
+    /// a new node that has yet to reach the members that it was told of.
     mutating func refusesStart(_ place: ItemPlace) -> Bool {
         guard hub.isPartitioned else { return false }
-        if hub.quorum.hasBegun { acknowledgements.say(.decided(.failed(.partitioned), stamp: .zero), place, &hub) }
+        if hub.quorum.hasBegun, !hub.registry.isViewPartial {
+            acknowledgements.say(.decided(.failed(.partitioned), stamp: .zero), place, &hub)
+        }
         return true
     }
 }

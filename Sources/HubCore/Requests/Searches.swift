@@ -31,6 +31,9 @@ struct Searches: Equatable, Sendable {
     private var ended: [Search] = []
     /// Since when former members have been silent. Without a quorum strategy they may be starting children.
     private var silent: [NodeName: Instant] = [:]
+    /// The members that had outnumbered this node together with one that is back. They probably follow it.
+    private var awaited: Set<NodeName> = []
+    private var awaitedUntil = Instant.zero
 
     var hasWork: Bool { unasked.count > 0 || !ended.isEmpty }
 
@@ -139,6 +142,11 @@ struct Searches: Equatable, Sendable {
 
     mutating func see(_ view: MemberView, after old: MemberView?, _ hub: inout HubContext) {
         guard hub.settings.partition is Divergence else { return }
+        if hub.settings.sharesStore, silent.count > hub.otherMembers, silent.keys.contains(where: view.contains) {
+            (awaited, awaitedUntil) = (Set(silent.keys), hub.now.advanced(by: hub.settings.reunion))
+            hub.due.add(.confirmation, at: awaitedUntil)
+        }
+        awaited = awaited.filter { !view.contains($0) }
         let oldest = hub.now.advanced(by: .zero - hub.settings.reunion)
         silent = silent.filter { !view.contains($0.key) && $0.value > oldest }
         for member in old?.members ?? [] where !view.contains(member.name) {
@@ -147,9 +155,12 @@ struct Searches: Equatable, Sendable {
     }
 
     /// Whether the node may give a child up. If the silent members are no fewer, they may still be saving its state.
-    func mayAbandon(_ hub: inout HubContext) -> Bool { !hub.settings.sharesStore || silent.count <= hub.otherMembers }
+    func mayAbandon(_ hub: inout HubContext) -> Bool {
+        guard hub.settings.sharesStore else { return true }
+        return silent.count <= hub.otherMembers && (awaited.isEmpty || awaitedUntil <= hub.now)
+    }
 
-    mutating func forgetSilent() { silent = [:] }
+    mutating func forgetSilent() { (silent, awaited) = ([:], []) }
 }
 
 extension HubContext {

@@ -166,7 +166,7 @@ extension HostedHub {
         for var sweep in storePlan.takeSweeps() {
             var goesOn = true
             while goesOn {
-                let step = sweep.read(store.pieces(after: sweep.last))
+                let step = sweep.read(store.pieces(after: sweep.last, limit: sweep.limit))
                 for tombstone in step.tombstones { add(tombstone) }
                 goesOn = step.goesOn
             }

@@ -116,8 +116,8 @@ final class SimulatedStore {
         }
     }
 
-    func pieces(after last: ChildID) -> [StoredState] {
-        Array(list { if case .piece(let name) = $0, name > last { name } else { nil } }.prefix(5))
+    func pieces(after last: ChildID, limit: Int) -> [StoredState] {
+        Array(list { if case .piece(let name) = $0, name > last { name } else { nil } }.prefix(min(limit, 5)))
     }
 
     private func list(_ name: (StoreKey) -> ChildID?) -> [StoredState] {

@@ -111,7 +111,10 @@ package struct RecordWriter: Sendable {
         }
         var record = try RecordForm.record(of: [own] + agenda.state.asChanges, gate: gate)
         guard record.byteCount <= Limits.stateBytes else { throw SealFault.tooLarge(record.byteCount) }
-        record.isJournal = isJournaled
+        // Otherwise a store would get a long list of keys twice: whole now, and in pieces with the next change.
+        let goesOn =
+            journal?.isJournal == true && record.byteCount > max(state.bytes.count * 4, Limits.journalTailBytes)
+        record.isJournal = isJournaled || goesOn
         (isOutdated, retryBytes) = (false, 0)
         keep(record)
         lastState = isJournaled || journal == nil ? nil : state

@@ -10,7 +10,7 @@ package import HubCore
 /// A shared store may go back, as in a failover. ``WriteMarks`` notice that with the next write, before it is
 /// acknowledged. All that was known of the store is then forgotten, and the batches under way are planned anew.
 package struct StorePlan: Sendable {
-    /// What the store has of a child that has pieces or a hint.
+    /// What the store has of a child that has a long journal or a hint.
     private struct Stored: Sendable {
         var epoch: Epoch
         var version: [UInt8]
@@ -21,6 +21,10 @@ package struct StorePlan: Sendable {
         var tag: UInt64?
         /// When the state is due, and the time of a hint that is no later.
         var hint: (due: UInt64, time: UInt64)?
+        /// A long journal was written whole, and its instance's next save makes pieces of it.
+        var isUncut = false
+
+        var matters: Bool { isUncut || hint != nil || !runs.isEmpty }
     }
 
     /// A write whose value is cut from a journal only when its turn comes.
@@ -39,6 +43,8 @@ package struct StorePlan: Sendable {
         var planned: [(child: ChildID, stored: Stored)] = []
         /// The children that have new pieces.
         var pieced: Set<ChildID> = []
+        /// The size of the long journals that are written whole.
+        var uncutBytes = 0
         /// The states that are answered without being written.
         var withheld: [StoreKey: StoreAnswer] = [:]
         var time = Duration.zero
@@ -239,7 +245,7 @@ extension StorePlan {
 
     private mutating func replaced(by new: Stored, of child: ChildID) {
         let old = self[child]
-        self[child] = new.runs.isEmpty && new.hint == nil ? nil : new
+        self[child] = new.matters ? new : nil
         for run in old?.runs ?? [] where !new.runs.contains(where: { $0.epoch == run.epoch && $0.tag == run.tag }) {
             for name in run.pieces(0..<run.count, of: child) {
                 queue.add(StoreWrite(deleting: name, version: new.version, setbacks: setbacks))
@@ -289,8 +295,12 @@ extension StorePlan {
         }
         var (new, head) = (Stored(epoch: copy.epoch, version: write.version), copy)
         if let hint = StoredForm.hint(for: copy, of: child) { plan(hint, after: old, &new, in: &batch, at: wall) }
-        if copy.state.isJournal { head.state = planPieces(of: copy, child, after: old, &new, in: &batch) }
-        if old != nil || new.hint != nil || !new.runs.isEmpty { batch.planned.append((child, new)) }
+        if isUncut(copy, after: old, in: batch) {
+            (new.isUncut, batch.uncutBytes) = (true, batch.uncutBytes + copy.state.byteCount)
+        } else if copy.state.isJournal {
+            head.state = planPieces(of: copy, child, after: old, &new, in: &batch)
+        }
+        if old != nil || new.matters { batch.planned.append((child, new)) }
         // A directory may keep an outdated state for good. In format 2, that would stop an earlier release from starting
         // the process from a later one. It refuses a record by the state's version anyway.
         let isNewFormat = !new.runs.isEmpty || (isShared && copy.state.isRecord)
@@ -316,6 +326,15 @@ extension StorePlan {
         }
         new.hint = (hint.time, hint.time)
         batch.early.append(Early(write: StoredForm.write(hint), child: hint.child))
+    }
+
+    /// In a shared store, an instance's first save must write all of its journal. Many entities sleep again after that
+    /// save, and pieces would cost them another commit, another read at their next wake, and a deletion.
+    private func isUncut(_ copy: FoundCopy, after old: Stored?, in batch: Batch) -> Bool {
+        guard isShared, copy.state.isJournal, old?.epoch != copy.epoch else { return false }
+        let size = copy.state.byteCount
+        return size > Limits.journalTailBytes && size <= Limits.journalPieceBytes
+            && batch.uncutBytes + size <= Limits.storeBatchBytes
     }
 
     /// - Returns: what is left for the state's own record.

@@ -26,7 +26,8 @@ package enum StoredForm {
     package static func bytes(of copy: FoundCopy, givenAt time: UInt64, after runs: [JournalRun]? = nil)
         throws(WireFault) -> [UInt8]
     {
-        try bytes(version: runs == nil ? version : recordVersion) { writer throws(WireFault) in
+        try bytes(version: runs == nil ? version : recordVersion, size: copy.state.byteCount) {
+            writer throws(WireFault) in
             if let runs {
                 try writer.rowCount(runs.count)
                 for run in runs {
@@ -110,9 +111,9 @@ package enum StoredForm {
     }
 
     private static func bytes(
-        version: UInt8 = version, _ body: (inout ByteWriter) throws(WireFault) -> Void
+        version: UInt8 = version, size: Int = 0, _ body: (inout ByteWriter) throws(WireFault) -> Void
     ) throws(WireFault) -> [UInt8] {
-        var writer = ByteWriter(capacity: 256)
+        var writer = ByteWriter(capacity: size + 256)
         writer.u8(version)
         try writer.fields(body)
         return writer.bytes

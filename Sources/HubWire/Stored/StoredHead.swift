@@ -84,6 +84,8 @@ package struct StoredHead: Sendable {
 package struct PieceSweep: Equatable, Sendable {
     /// List the pieces after this name.
     package private(set) var last: ChildID
+    /// How many to list. A page comes with its values, and most sweeps find only the pieces of other children.
+    package private(set) var limit = 1
     private let child: ChildID
     private let end: ChildID
     private let version: [UInt8]
@@ -111,6 +113,7 @@ package struct PieceSweep: Equatable, Sendable {
             piece.child < end && !piece.value.isEmpty && !ranges.contains { $0.contains(piece.child) }
         }
         if let name = page.last?.child { last = ranges.first { $0.contains(name) }?.upperBound ?? name }
+        limit = min(limit * 2, Limits.sweptPieces)
         let tombstones = unused.map { StoreWrite(deleting: $0.child, version: version, setbacks: setbacks) }
         return (tombstones, !page.isEmpty && last < end)
     }

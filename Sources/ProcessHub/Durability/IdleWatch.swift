@@ -11,8 +11,8 @@ final class IdleWatch: Sendable {
     private let instances: Instances
     private let hasStore: Bool
     private let watched = Mutex<[FlowID: (instance: Instance, idleness: Idleness)]>([:])
-    /// The instances to look at, by the nanoseconds of their sweep.
-    private let sweeps = Mutex<[Int64: [FlowID]]>([:])
+    /// The instances to look at, by the time of their sweep.
+    private let sweeps = Mutex<[Instant: [FlowID]]>([:])
     private let window = Mutex(SleepWindow())
 
     init(_ driver: Driver<DurabilityMachine>, _ instances: Instances, hasStore: Bool) {
@@ -30,7 +30,7 @@ final class IdleWatch: Sendable {
     func watch(_ instance: Instance, _ flow: FlowID, _ idle: Duration, turns: UInt64) {
         let idleness = Idleness(idle, turns: turns, at: now)
         watched.withLock { $0[flow] = (instance, idleness) }
-        if manualClock == nil { look(at: flow, on: idleness.next) }
+        if manualClock == nil { look(at: flow, on: idleness.sweep) }
     }
 
     func forget(_ flow: FlowID) { watched.withLock { $0[flow] = nil } }
@@ -48,7 +48,7 @@ final class IdleWatch: Sendable {
         for flow in watched.withLock({ $0.filter { !$0.value.instance.isEnding }.keys.sorted() }) {
             switch look(at: flow) {
             case (.sleeps, _)?, (.unsaved, _)?: isAnyIdle = true
-            case (.awake, let next)?: Instant.lower(&earliest, to: next)
+            case (.awake, let idleness)?: Instant.lower(&earliest, to: idleness.next)
             case (.busy, _)?, nil: break
             }
         }
@@ -67,24 +67,22 @@ final class IdleWatch: Sendable {
         }
     }
 
-    private func look(at flow: FlowID, on instant: Instant) {
-        let step = Limits.tickSpacing.wholeNanoseconds
-        let time = instant.advanced(by: .nanoseconds(step - 1)).nanoseconds / step * step
+    private func look(at flow: FlowID, on time: Instant) {
         let isFirst = sweeps.withLock { sweeps in
             defer { sweeps[time, default: []].append(flow) }
             return sweeps[time] == nil
         }
         guard isFirst else { return }
-        _ = instances.calls.deadlines.add(.action { [weak self] in self?.sweep(time) }, at: Instant(nanoseconds: time))
+        _ = instances.calls.deadlines.add(.action { [weak self] in self?.sweep(time) }, at: time)
     }
 
-    private func sweep(_ time: Int64) {
+    private func sweep(_ time: Instant) {
         for flow in sweeps.withLock({ $0.removeValue(forKey: time) }) ?? [] {
-            if let (finding, next) = look(at: flow), finding != .sleeps { look(at: flow, on: next) }
+            if let (finding, idleness) = look(at: flow), finding != .sleeps { look(at: flow, on: idleness.sweep) }
         }
     }
 
-    private func look(at flow: FlowID, isUrgent: Bool = false) -> (Idleness.Finding, next: Instant)? {
+    private func look(at flow: FlowID, isUrgent: Bool = false) -> (Idleness.Finding, Idleness)? {
         guard case (let instance, var idleness)? = watched.withLock({ $0[flow] }) else { return nil }
         let (turns, isInTurn) = instance.readGate { ($0.version, $0.runningCount > 0) }
         let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
@@ -95,6 +93,6 @@ final class IdleWatch: Sendable {
             turns: turns, isBusy: isInTurn || maySleep == false || isAttended,
             isSaved: driver.look { $0.isSaved(flow, changed: changed) }, isUrgent: isUrgent, at: now)
         if finding == .sleeps { instance.post(.idled) } else { watched.withLock { $0[flow]?.idleness = idleness } }
-        return (finding, idleness.next)
+        return (finding, idleness)
     }
 }

@@ -64,6 +64,7 @@ final class StoreWriter: Sendable {
 
     private let store: any HubStore
     private let readingStore: (any ReadingInWrites)?
+    private let directory: DirectoryStore?
     private let hub: HubID
     private let marksHub: HubID
     private let meters: Meters
@@ -81,7 +82,7 @@ final class StoreWriter: Sendable {
         patience: Duration = Limits.storeAnswer
     ) {
         self.store = store
-        readingStore = store as? any ReadingInWrites
+        (readingStore, directory) = (store as? any ReadingInWrites, store as? DirectoryStore)
         (self.hub, marksHub) = (hub, StoredForm.marks(of: hub))
         self.logger = logger
         self.patience = patience
@@ -195,7 +196,7 @@ final class StoreWriter: Sendable {
         guard let fault else {
             let first = attempt(in: lane, within: patience, in: task)
             // On a directory's own thread, a batch costs no hop to that thread and back.
-            let executor = (store as? DirectoryStore)?.writingExecutor
+            let executor = directory?.writingExecutor
             return task.runs(
                 Task.detached(executorPreference: executor) { await self.work(first, patience: patience, in: task) })
         }
@@ -257,7 +258,7 @@ final class StoreWriter: Sendable {
             }
             await act(on: outcome, in: lane)
             attempt = self.attempt(in: lane, within: time, in: task)
-            guard lane == .main, let directory = store as? DirectoryStore,
+            guard lane == .main, let directory,
                 let pause = state.withLock({ $0.queue.pause(after: batch.count, writtenIn: end - began) })
             else { continue }
             await directory.pauseWriting(until: end + pause)
@@ -341,8 +342,8 @@ final class StoreWriter: Sendable {
     private func perform(_ sweep: PieceSweep) async {
         var (sweep, goesOn) = (sweep, true)
         while goesOn {
-            let result = await deadlines.within(patience) { [store, hub, last = sweep.last] in
-                try await store.children(of: StoredForm.pieces(of: hub), after: last, limit: Limits.sweptPieces)
+            let result = await deadlines.within(patience) { [store, hub, sweep] in
+                try await store.children(of: StoredForm.pieces(of: hub), after: sweep.last, limit: sweep.limit)
             }
             guard let page = try? result?.get(), page.allSatisfy({ $0.key.child > sweep.last }) else { return }
             let step = sweep.read(page.map(StoredState.init))

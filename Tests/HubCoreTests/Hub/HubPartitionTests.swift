@@ -121,6 +121,50 @@ struct HubPartitionTests {
         #expect(cluster.faults == [])
     }
 
+    @Test("a new node that has yet to reach a majority does not fail a start")
+    func newcomer() {
+        let cluster = cluster(["a", "b", "c", "d"], .majority, children: false)
+        let all: [NodeName] = ["a", "b", "c", "d", "e"]
+        cluster.boot("e")
+        cluster.view(of: all, for: all.dropLast())
+        cluster.view(of: ["a", "e"], for: ["e"], isPartial: true)
+        cluster.run(.milliseconds(600))
+        let start = cluster.start(children, on: "a")
+        cluster.run(.milliseconds(600))
+        cluster.view(of: all, for: ["e"])
+        #expect(cluster.run(.seconds(5)) { cluster.finished[start] != nil })
+        #expect(cluster.runsOnceEverywhere(ids) && !cluster["e"].running.isEmpty)
+    }
+
+    @Test(
+        "a node that was outnumbered waits for the rest of the other side before it gives a temporary process up",
+        arguments: [false, true])
+    func temporary(isHostLost: Bool) {
+        var settings = HubSettings()
+        settings.sharesStore = true
+        let cluster = HubClusterTests().cluster(3, settings)
+        cluster.start(ids.map { Child(id: $0, kind: "ok", restart: .temporary) }, on: "a")
+        cluster.run(.seconds(3))
+        let hosted = cluster["c"].running
+        split(cluster, [["a"], ["b", "c"]])
+        cluster.run(Limits.reunion * 2)
+        cluster.heal()
+        cluster.cut("a", "c")
+        cluster.view(of: ["a", "b"], for: ["a"])
+        cluster.view(of: ["a", "b", "c"], for: ["b"])
+        cluster.run(Limits.reunion - .seconds(5))
+        #expect(!hosted.isEmpty && cluster["c"].running.sorted() == hosted.sorted())
+        if isHostLost {
+            cluster.kill("c")
+            cluster.view(of: ["a", "b"])
+        } else {
+            cluster.heal()
+            cluster.view(of: ["a", "b", "c"])
+        }
+        cluster.run(.seconds(20))
+        #expect(isHostLost ? cluster.areGone(hosted) : cluster.runsOnceEverywhere(ids))
+    }
+
     private func search(_ child: ChildID?, on name: NodeName, in cluster: HubCluster) -> SearchResult? {
         let number = UInt64(cluster[name].notes.count)
         cluster.post(.searchAsked(number, child), to: name)

@@ -137,6 +137,60 @@ import Testing
         #expect((noticed > 0) == (seed > 2))
     }
 
+    @Test(
+        "an entity with many keys that wakes for one call is saved with one write, and a busy one writes its keys once")
+    func keys() throws {
+        var (plan, disk, gate) = (StorePlan(isShared: true), Disk(), RecordFormTests.gate)
+        var writer = RecordWriter(Agenda(origin: RecordFormTests.stamp, AgendaSettings()), isJournaled: false)
+        var (number, size) = (UInt64(0), 0)
+        func call() throws -> [[StoreWrite]] {
+            (number, gate.version) = (number + 1, gate.version + 1)
+            let answer = KeptAnswer(.whole(StoredReply(bytes: [1], isFailure: false)), to: number, expires: .max)
+            writer.agenda.record(.key("a key as long as those of clients \(number)", answer))
+            let state = try writer.snapshot(of: (1, [UInt8(number % 256)]), with: gate, at: .zero)
+            let request = StoreRequest.saveState("c", FoundCopy(state: state, number: number))
+            let write = try StoredForm.write(request, for: .none, at: 0) { .none }
+            plan.add(try #require(write))
+            var batches: [[StoreWrite]] = []
+            while let batch = plan.take(in: .main, at: 0) {
+                for write in batch { disk[write.key] = write.value.isEmpty ? nil : write }
+                _ = plan.written(in: .main, took: .zero) { _ in .done }
+                batches.append(batch)
+            }
+            size = state.byteCount
+            return batches
+        }
+        for _ in 0..<600 {
+            let head = try #require(try call().joined().first { $0.key == .state("c") })
+            if number > 200 { #expect(head.value.count < Limits.journalTailBytes * 2) }
+        }
+        for _ in 0..<3 {
+            let stamp = gate.epoch.stamp
+            gate.epoch = Epoch(Stamp(time: stamp.time + 1, incarnation: stamp.incarnation))
+            let first = try #require(try call().first)
+            #expect(first.map(\.key) == [.state("c")] && first[0].value.count > size)
+            #expect(Array(disk.keys) == [.state("c")])
+        }
+        _ = try call()
+        #expect(try disk.count == 2 && recover(disk) != nil)
+    }
+
+    @Test("a sweep lists one piece first, and more only while it finds old ones")
+    func sweeping() {
+        let epoch = RecordFormTests.gate.epoch
+        var sweep = PieceSweep(of: "c", from: .none, head: (epoch, epoch.bytes), keeping: [])
+        let old = JournalRun(epoch: .none, tag: 0, count: 10).pieces(0..<10, of: "c")
+        let others = JournalRun(epoch: .none, tag: 0, count: 100).pieces(0..<100, of: "d")
+        var (deleted, limits, goesOn) = ([StoreKey](), [Int](), true)
+        while goesOn {
+            limits.append(sweep.limit)
+            let page = (old + others).filter { $0 > sweep.last }.prefix(sweep.limit)
+            let step = sweep.read(page.map { StoredState(child: $0, version: [], value: [1]) })
+            (deleted, goesOn) = (deleted + step.tombstones.map(\.key), step.goesOn)
+        }
+        #expect(deleted == old.map(StoreKey.piece) && limits == [1, 2, 4, 8])
+    }
+
     @Test("a store that refuses nothing still gets its saves")
     func neverRefusing() {
         var (plan, writes) = (StorePlan(isShared: true, marks: WriteMarks(run: 1)), 0)

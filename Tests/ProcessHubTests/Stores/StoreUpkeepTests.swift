@@ -103,11 +103,11 @@ struct StoreUpkeepTests {
     func ticks(store: TestStore) async throws {
         try await withTestCluster(nodes: 1, store: store, configure: Self.kinds) { cluster in
             let (alarm, runtime) = (try alarm("a", in: cluster.hub), try host(in: cluster))
-            try await alarm.add(bytes: 6_000)
+            try await alarm.add(bytes: Limits.journalPieceBytes)
             try await alarm.ring(every: 600)
             try await cluster.advance(by: .seconds(3_030))
             try await eventually { try await count(StoredForm.hints(of:), in: runtime) == 1 }
-            try await eventually { try await count(StoredForm.pieces(of:), in: runtime) == 1 }
+            try await eventually { try await count(StoredForm.pieces(of:), in: runtime) == 2 }
             try await cluster.hub.stop("a")
             try await eventually {
                 for member in [runtime, cluster.hub.runtime] {
