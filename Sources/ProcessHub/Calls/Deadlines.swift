@@ -121,7 +121,7 @@ extension Deadlines {
             do { promise.fulfill(.success(try await body())) } catch { promise.fulfill(.failure(error)) }
         }
         let timer = add(
-            .action { if promise.fulfill(nil) { task.cancel() } }, at: Clock.elapsed().advanced(by: time))
+            .action { if promise.fulfill(nil) { task.cancelElsewhere() } }, at: Clock.elapsed().advanced(by: time))
         defer { cancel(timer) }
         return await promise.value()
     }

@@ -25,7 +25,7 @@ final class SetupWatch: Sendable {
         }
     }
 
-    func end() { state.withLock { exchange(&$0, with: (nil, true)) }.task?.cancel() }
+    func end() { state.withLock { exchange(&$0, with: (nil, true)) }.task?.cancelElsewhere() }
 
     private func watch() async {
         var known = servers.map { _ in [String]() }

@@ -65,7 +65,7 @@ final class StoreRecall: Sendable {
             defer { state = State(isOver: true) }
             return state.reading
         }
-        reading?.cancel()
+        reading?.cancelElsewhere()
         open()
     }
 

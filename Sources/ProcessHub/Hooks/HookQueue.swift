@@ -103,7 +103,7 @@ final class HookQueue: Sendable {
             return state.worker
         }
         guard let worker else { return }
-        worker.cancel()
+        worker.cancelElsewhere()
         faults.overran(call.registered.hook)
     }
 

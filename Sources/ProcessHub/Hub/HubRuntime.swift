@@ -488,7 +488,7 @@ extension HubRuntime {
             state.isOver = true
             return state.early
         }
-        for task in state.withLock({ $0.timerTasks }) { task.cancel() }
+        for task in state.withLock({ $0.timerTasks }) { task.cancelElsewhere() }
         handler.records.end()
         calls.bans.replace(with: RestoreMark(), of: id)
         recall?.end()

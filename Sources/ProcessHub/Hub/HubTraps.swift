@@ -55,7 +55,7 @@ final class HubTraps: Sendable {
 
     /// The hub ends on this node.
     func end() {
-        reading.withLock { $0 }?.cancel()
+        reading.withLock { $0 }?.cancelElsewhere()
         isRead.open()
         instances.calls.bans.replace(with: Bans(), of: hub)
     }

@@ -154,8 +154,8 @@ extension Watchdog {
     private func lookAtPool() {
         guard state.withLock({ $0.doom == nil && $0.nodes.contains { $0.containment != nil } }) else { return }
         let hasRun = poolHasRun.exchange(false, ordering: .relaxed)
-        // The task ends at once.
-        if hasRun { Task.detached { self.poolHasRun.store(true, ordering: .relaxed) } }
+        // The task ends at once. A timer starts it, because a node without timers is just as blocked.
+        if hasRun { LoopTimer.after(.zero) { Task.detached { self.poolHasRun.store(true, ordering: .relaxed) } } }
         if !hasRun { rescueShutdowns() }
         let actions = state.withLock { state in
             state.nodes.indices.filter { state.nodes[$0].containment != nil }.map { place in

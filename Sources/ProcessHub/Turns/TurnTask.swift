@@ -26,7 +26,7 @@ final class TurnHandle: TurnTask {
             state.task = task
             return state.isCancelled
         }
-        if isCancelled { task.cancel() }
+        if isCancelled { task.cancelElsewhere() }
     }
 
     func cancel() {
@@ -34,7 +34,7 @@ final class TurnHandle: TurnTask {
             state.isCancelled = true
             return state.task
         }
-        task?.cancel()
+        task?.cancelElsewhere()
     }
 }
 
@@ -63,7 +63,7 @@ final class TurnTrain: Sendable {
             state.task = task
             return state.isTainted
         }
-        if isTainted { task.cancel() }
+        if isTainted { task.cancelElsewhere() }
     }
 
     /// - Returns: whether the train takes over this call's turn.
@@ -85,6 +85,6 @@ final class TurnTrain: Sendable {
             state.isTainted = true
             return state.task
         }
-        task?.cancel()
+        task?.cancelElsewhere()
     }
 }

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Dispatch
+internal import HubCore
+internal import HubTransport
+internal import Synchronization
+
+extension Task {
+    /// Cancels a task that runs a user's code, soon and on another thread.
+    ///
+    /// `cancel()` runs the task's cancellation handlers on the caller's thread. One that blocks would stop the node's
+    /// timers, a connection or a hub.
+    func cancelElsewhere() { Cancellations.add { self.cancel() } }
+}
+
+/// Cancels tasks in order, on a thread outside the concurrency pool. If a handler blocks it, another one takes over.
+private enum Cancellations {
+    private struct State {
+        var waiting = PiecedQueue<Callback<Void>>()
+        var begun: UInt64 = 0
+        var workers: UInt64 = 0
+        /// The one worker that may begin a cancellation.
+        var worker: UInt64?
+        var isWatched = false
+
+        mutating func nextWorker() -> UInt64 {
+            workers += 1
+            worker = workers
+            return workers
+        }
+    }
+
+    private static let state = Mutex(State())
+
+    static func add(_ cancel: @escaping @Sendable () -> Void) {
+        let (worker, begun) = state.withLock { state -> (UInt64?, UInt64?) in
+            state.waiting.append(Callback { _ in cancel() })
+            let wasWatched = exchange(&state.isWatched, with: true)
+            return (state.worker == nil ? state.nextWorker() : nil, wasWatched ? nil : state.begun)
+        }
+        if let worker { start(worker) }
+        if let begun { watch(since: begun) }
+    }
+
+    private static func start(_ worker: UInt64) {
+        // A serial queue gets a thread even while the pool has none to spare.
+        DispatchQueue(label: "ProcessHub.cancellations").async {
+            while let cancel = take(for: worker) { cancel(()) }
+        }
+    }
+
+    private static func take(for worker: UInt64) -> Callback<Void>? {
+        state.withLock { state in
+            guard state.worker == worker else { return nil }
+            let next = state.waiting.popFirst()
+            if next == nil { state.worker = nil } else { state.begun += 1 }
+            return next
+        }
+    }
+
+    private static func watch(since before: UInt64) {
+        LoopTimer.after(Limits.poolGrowth) {
+            let (worker, begun) = state.withLock { state -> (UInt64?, UInt64?) in
+                state.isWatched = state.waiting.count > 0
+                guard state.isWatched else { return (nil, nil) }
+                return (state.begun == before ? state.nextWorker() : nil, state.begun)
+            }
+            if let worker { start(worker) }
+            if let begun { watch(since: begun) }
+        }
+    }
+}
