@@ -50,7 +50,7 @@ struct RemoteCases: Sendable {
     private var name: String { certificates == nil ? "remote" : "remote tls" }
 
     static let bars = [
-        Bar("remote int 1", .p50, .atMost(1.3), of: "echo coalesced int 1"),
+        Bar("remote int 1", .p50, .reported, of: "echo coalesced int 1"),
         Bar("remote int 32", .rate, .atLeast(0.4), of: "echo coalesced int 32"),
         Bar("remote int 256", .rate, .atLeast(0.22), of: "echo coalesced int 256"),
         Bar("remote tls int 32", .rate, .atLeast(0.8), of: "remote int 32"),

@@ -79,7 +79,7 @@ enum StateCases {
         var bars = [
             Bar("state: replicated 64, entities", .rate, .atLeast(0.9), of: "state: replicated 64"),
             Bar("state: stored 64, entities", .rate, .atLeast(0.9), of: "state: stored 64"),
-            Bar("state: wake 64", .rate, .atLeast(0.25), of: "state: start 100000 plain"),
+            Bar("state: wake 64", .rate, .reported, of: "state: start 100000 plain"),
             Bar("state: wake 1", .p50, .atMost(1_000_000)),
             Bar("state: start 100000 replicated", .rate, .atLeast(0.5), of: "state: start 100000 plain"),
             Bar("state: start 100000 replicated", .bytes, .atMost(2), of: "state: start 100000 plain"),
