@@ -145,7 +145,7 @@ struct HubPartitionTests {
         let cluster = HubClusterTests().cluster(3, settings)
         cluster.start(ids.map { Child(id: $0, kind: "ok", restart: .temporary) }, on: "a")
         cluster.run(.seconds(3))
-        let hosted = cluster["c"].running
+        let (hosted, others) = (cluster["c"].running, cluster["b"].running)
         split(cluster, [["a"], ["b", "c"]])
         cluster.run(Limits.reunion * 2)
         cluster.heal()
@@ -162,7 +162,8 @@ struct HubPartitionTests {
             cluster.view(of: ["a", "b", "c"])
         }
         cluster.run(.seconds(20))
-        #expect(isHostLost ? cluster.areGone(hosted) : cluster.runsOnceEverywhere(ids))
+        #expect(isHostLost ? cluster.areGone(hosted) : cluster.runsOnceEverywhere(hosted))
+        #expect(cluster.runsOnceEverywhere(others))
     }
 
     private func search(_ child: ChildID?, on name: NodeName, in cluster: HubCluster) -> SearchResult? {
