@@ -344,7 +344,7 @@ let package = Package(
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            exclude: ["cases.json", "cases.mjs"], swiftSettings: settings),
+            exclude: ["cases.json", "cases.mjs", "Written-611ed88a"], swiftSettings: settings),
         .testTarget(
             name: "HubMetricsTests",
             dependencies: [
@@ -379,6 +379,8 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            exclude: ["Formats/Written-3a0ba655", "Records/Format2"], packageAccess: false),
+            exclude: [
+                "Formats/Written-3a0ba655", "Formats/Written-611ed88a", "Formats/Written-1.2.0", "Records/Format2",
+            ], packageAccess: false),
     ]
 )

@@ -51,6 +51,17 @@ final class OutboxTests: Sendable {
         #expect(script.requests.value.isEmpty)
     }
 
+    @Test("an outbox of 1.1 keeps its unread result and its queued command")
+    func format3() async throws {
+        let kept = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Written-611ed88a")
+        try FileManager.default.copyItem(at: kept, to: folder)
+        try await Site.run { site in
+            let all = try await results(2, with: site.client())
+            #expect(all == [.failure(.notExecuted(code: "unreachable")), .success(6)])
+            #expect(try await site.client().read(API.look, "pad") == "queued")
+        }
+    }
+
     @Test("a queued command waits for its user to sign in again")
     func signedOut() async throws {
         let client = try Script(["stranger", "stranger", "seven"], user: "../a").client

@@ -1,67 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Foundation
-import HubPostgres
 import ProcessHub
 import TestPostgres
 import TestSupport
 import Testing
 
-/// Opens what a release wrote. `Written-3a0ba655/main.swift` shows what is in it.
 @Suite("Format 2", .live)
 struct Format2Tests {
-    private let kept = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Written-3a0ba655")
+    private let kept = KeptStores("Written-3a0ba655")
 
     @Test("a released directory keeps its timers, keys, sends, events and journals")
-    func directory() async throws {
-        let folder = FileManager.default.temporaryDirectory.appending(path: "format2-\(UUID().uuidString)")
-        try FileManager.default.copyItem(at: kept.appending(path: "directory"), to: folder)
-        defer { try? FileManager.default.removeItem(at: folder) }
-        try await check(firstEvent: "5ej8rkob-1") { $0.store = .directory(folder.path) }
-    }
+    func directory() async throws { try await kept.directory { try await check($0, $1, firstEvent: "5ej8rkob-1") } }
 
     @Test("a released backup keeps its timers, keys, sends, events and journals")
     func backup() async throws {
-        try await check(firstEvent: "5ej8rkob-1", backup: "hub.backup") { $0.store = MemoryStore() }
+        try await kept.backup(processes: 3) { try await check($0, $1, firstEvent: "5ej8rkob-1") }
     }
 
     @Test("a released database keeps its timers, keys, sends, events and journals", .needs(.postgresTrait, .postgres))
-    func postgres() async throws {
-        #if Postgres
-            let server = try await PostgresServer()
-            defer { server.end() }
-            let dump = kept.appending(path: "postgres.sql").path
-            try await RunningProgram.output(of: [
-                server.program("psql"), "-Xqv", "ON_ERROR_STOP=1", "-f", dump, server.address(),
-            ])
-            // The writer's lease has run out, whatever this machine's clock says.
-            try await server.execute("update process_hub_leases set expires = least(expires, now())")
-            try await check(firstEvent: "7jmge6ff-1") {
-                $0.store = .postgres(server.address())
-                $0.authority = .postgres(server.address())
-            }
-        #endif
-    }
+    func postgres() async throws { try await kept.postgres { try await check($0, $1, firstEvent: "7jmge6ff-1") } }
 
-    private func check(firstEvent: String, backup: String? = nil, store: (inout HubConfiguration) -> Void) async throws
-    {
-        let arrivals = Logbook()
-        try await GuideCluster.run(["a"]) { node in
-            try Hub("chronicles", on: node) {
-                $0.processes = [Chronicle.self]
-                $0.dependencies[Chronicle.Arrival.self] = .init { arrivals.add($0) }
-                store(&$0)
-            }
-        } body: { hubs in
-            let hub = hubs[0]
-            if let backup { #expect(try await hub.restoreBackup(from: kept.appending(path: backup).path) == 3) }
-            // No call is needed for a timer to wake its process, or for sends to go on.
-            try await eventually { Set(arrivals.lines) == ["overdue", "under way", "queued"] }
-            #expect(try await hub.process("sleeper", as: Chronicle.self).read() == ["dreams", "overdue"])
-            let inbox = try await hub.process("reader", as: Chronicle.self).read()
-            #expect(inbox == ["inbox", "delivered", "under way", "queued"])
-            try await checkAuthor(in: hub, firstEvent: #require(EventCursor(firstEvent)))
-        }
+    private func check(_ hub: Hub, _ arrivals: Logbook, firstEvent: String) async throws {
+        // No call is needed for a timer to wake its process, or for sends to go on.
+        try await eventually { Set(arrivals.lines) == ["overdue", "under way", "queued"] }
+        #expect(try await hub.process("sleeper", as: Chronicle.self).read() == ["dreams", "overdue"])
+        let inbox = try await hub.process("reader", as: Chronicle.self).read()
+        #expect(inbox == ["inbox", "delivered", "under way", "queued"])
+        try await checkAuthor(in: hub, firstEvent: #require(EventCursor(firstEvent)))
     }
 
     private func checkAuthor(in hub: Hub, firstEvent: EventCursor) async throws {

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Foundation
+import ProcessHub
+import TestPostgres
+import TestSupport
+import Testing
+
+@Suite("Format 4", .live)
+struct Format4Tests {
+    private let kept = KeptStores("Written-1.2.0")
+
+    @Test("a directory of 1.2 also keeps its activities, calendars, fields and erasures")
+    func directory() async throws { try await kept.directory(check) }
+
+    @Test("a backup of 1.2 also keeps its activities, calendars, fields and erasures")
+    func backup() async throws { try await kept.backup(processes: 5, check) }
+
+    @Test(
+        "a database of 1.2 also keeps its activities, calendars, fields and erasures", .needs(.postgresTrait, .postgres)
+    )
+    func postgres() async throws { try await kept.postgres(check) }
+
+    private func check(_ hub: Hub, _ arrivals: Logbook) async throws {
+        try await eventually { Set(arrivals.lines).isSuperset(of: ["milk", "with a deadline"]) }
+        #expect(try await hub.query(Errand.self).where(\.owner == "bob").keys().items == ["monthly"])
+        #expect(try await hub[Passbook.self, "patient"].read() == ["with a deadline"])
+
+        let errand = hub[Errand.self, "milk"]
+        try await eventually { try await !errand.read().result.isEmpty }
+        let state = try await errand.read()
+        #expect(state.result == "milk under \(state.activityKey)")
+
+        try await checkCalendar(in: hub)
+
+        #expect(try await hub.deadLetters().filter(\.isErased).count == 1)
+        let erased = await #expect(throws: HubError.self) {
+            try await withIdempotencyKey("erased") { try await hub[Passbook.self, "erased"].add("private") }
+        }
+        #expect(erased?.code == .replyGone)
+        try await Format3Tests.check(hub, arrivals)
+    }
+
+    /// The timer is overdue, so it fires, and its calendar gives the next time.
+    private func checkCalendar(in hub: Hub) async throws {
+        _ = try await hub[Errand.self, "monthly"].read()
+        let due =
+            {
+                let timer = try #require(await hub.pending(of: "errand:monthly").timers.first)
+                return Date(timeIntervalSince1970: timer.due.since1970 / .seconds(1))
+            } as @Sendable () async throws -> Date
+        try await eventually { try await due() > Date() }
+        let next = try await Calendar(identifier: .gregorian).dateComponents(in: Errand.zone, from: due())
+        #expect([next.day, next.hour, next.minute] == [1, 9, 0])
+    }
+}

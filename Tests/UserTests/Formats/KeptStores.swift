@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Foundation
+import HubPostgres
+import ProcessHub
+import TestPostgres
+import TestSupport
+import Testing
+
+/// Opens copies of what a release wrote. The `main.swift` in its folder shows what is in them.
+struct KeptStores {
+    /// Gets the hub, and the lines with which timers, sends and activities have arrived.
+    typealias Check = (Hub, Logbook) async throws -> Void
+
+    private let kept: URL
+
+    init(_ folder: String) { kept = URL(filePath: #filePath).deletingLastPathComponent().appending(path: folder) }
+
+    func directory(_ check: Check) async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "kept-\(UUID().uuidString)")
+        try FileManager.default.copyItem(at: kept.appending(path: "directory"), to: folder)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try await run(check) { $0.store = .directory(folder.path) }
+    }
+
+    func backup(processes: Int, _ check: Check) async throws {
+        try await run { hub, arrivals in
+            #expect(try await hub.restoreBackup(from: kept.appending(path: "hub.backup").path) == processes)
+            try await check(hub, arrivals)
+        } store: {
+            $0.store = MemoryStore()
+        }
+    }
+
+    func postgres(_ check: Check) async throws {
+        #if Postgres
+            let server = try await PostgresServer()
+            defer { server.end() }
+            let dump = kept.appending(path: "postgres.sql").path
+            try await RunningProgram.output(of: [
+                server.program("psql"), "-Xqv", "ON_ERROR_STOP=1", "-f", dump, server.address(),
+            ])
+            // The writer's lease has run out, whatever this machine's clock says.
+            try await server.execute("update process_hub_leases set expires = least(expires, now())")
+            try await run(check) {
+                $0.store = .postgres(server.address())
+                $0.authority = .postgres(server.address())
+            }
+        #endif
+    }
+
+    private func run(_ check: Check, store: (inout HubConfiguration) -> Void) async throws {
+        let arrivals = Logbook()
+        try await GuideCluster.run(["a"]) { node in
+            try Hub("chronicles", on: node) {
+                $0.processes = [Chronicle.self, Passbook.self, Errand.self]
+                $0.activities = [Errand.Fetch.self]
+                $0.dependencies[Chronicle.Arrival.self] = .init { arrivals.add($0) }
+                store(&$0)
+            }
+        } body: { hubs in
+            try await check(hubs[0], arrivals)
+        }
+    }
+}
