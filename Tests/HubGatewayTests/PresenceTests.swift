@@ -53,7 +53,7 @@ struct PresenceTests {
         try await Site.run { site in
             let online = Live<[String], [String]>("online") { $0 = $1 }
             try site.gateway[Lounge.self].expose(online, allow: { user, _ in user.id != "eve" }) { try await $0.online }
-            let (lounge, seen) = (site.cluster.hub[Lounge.self, "l"], Shared<[String?]>([]))
+            let (lounge, seen) = (site.cluster.hub[Lounge.self, "l"], Shared<[String]>([]))
             let tabs = ["ada", "ada", "bob", "eve"].enumerated().map { tab, user in
                 Task {
                     for await state in await site.client(user).follow(online, of: "l") {
@@ -64,7 +64,8 @@ struct PresenceTests {
             defer { for tab in tabs { tab.cancel() } }
             try await eventually { Set(seen.value).isSuperset(of: ["0 adabob", "1 adabob", "3 forbidden"]) }
             for tab in [0, 2] { tabs[tab].cancel() }
-            try await eventually { seen.value.contains("1 ada") && seen.value.last == "1 ada" }
+            // The refused tab keeps trying, so its lines come at any time.
+            try await eventually("\(seen.value)") { seen.value.last { $0.hasPrefix("1 ") } == "1 ada" }
             #expect(try await lounge.history.sorted() == ["+ada", "+bob", "-bob"])
         }
     }
