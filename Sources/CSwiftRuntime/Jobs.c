@@ -33,6 +33,8 @@ static hub_job_callback on_job;
 
 static SWIFT_CALL void enqueue(void *job, void *original) {
   (void)original;
+  // The runtime's own read of the hook does not make `on_job` visible to this thread.
+  (void)__atomic_load_n(&swift_task_enqueueGlobal_hook, __ATOMIC_ACQUIRE);
   on_job(job);
 }
 

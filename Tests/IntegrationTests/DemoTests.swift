@@ -12,7 +12,7 @@ struct DemoTests {
         arguments: FullRun.cases([["phub-demo"], ["phub", "demo"]]))
     func story(command: [String]) async throws {
         let demo = try await RunningDemo(["--seconds", "2", "--processes", "300", "--clients", "2"], command: command)
-        #expect(try await demo.status() == 0, "\(demo.text)")
+        #expect(try await demo.status() == 0, "\(demo.text)\(demo.process.errors)")
         let text = demo.text
         #expect(text.contains("acknowledged updates lost in join and leave: 0\ncalls failed: 0\n"))
         #expect(text.contains("longest pause of one process: ") && text.contains("processes moved, with their state: "))
