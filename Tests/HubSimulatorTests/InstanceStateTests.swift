@@ -104,6 +104,19 @@ private struct Stage {
 
 @Suite("InstanceState")
 struct InstanceStateTests {
+    @Test(
+        "an instance that never serves does not stop its child, whatever its initializer asks",
+        arguments: [true, false])
+    func stopOfUnserved(isHidden: Bool) {
+        var stage = Stage(isHidden: isHidden)
+        stage.post(.stopAsked(isPostponed: nil))
+        if isHidden { stage.settle() }
+        stage.post(.stop(StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .superseded(nil))))
+        stage.settle()
+        let exits = stage.reports.compactMap { if case .ended(_, let exit) = $0 { exit } else { nil } }
+        #expect(exits == [.stopped])
+    }
+
     @Test("any order of events keeps the invariants, and an end needs nothing but time")
     func anyOrder() throws {
         for seed in 1...UInt64(2_000) {

@@ -691,6 +691,8 @@ extension InstanceState {
         guard let end else { return }
         remove(0)
         phase = .ended
+        // An initializer's request counts only once its instance has served. Until then, another has the state.
+        let isStopAsked = isStopAsked && hasServed
         if end.reason != .promoted {
             let remains = end.remains(step.facts, hasStarted: reportsEnd, isHidden: isHidden, isStopAsked: isStopAsked)
             step.add(.leave(remains))
