@@ -76,7 +76,8 @@ struct CallBook {
         // Only another instance may run a call again, on a state that lacks it: the successor of one that could not
         // save it, or the instance on the other side of a partition.
         if let executor = calls[number].executor,
-            executor == (hub.runNumber, instance) || contains(state, calls[number].increment)
+            executor == (hub.runNumber, instance)
+                || (contains(state, calls[number].increment) && !hub.world.once.forkedTimers.contains(number))
                 || (!hub.hasCopies && !hub.world.isDivided(child, of: hub.id))
         {
             hub.complain(.twice, "call \(number) to \(child) is executed twice (S6)")

@@ -350,13 +350,16 @@ final class HubWorld {
         if let reporter { reporter(hub.seat, "\(hub.id) durability   > \(Self.plain(effect))") }
     }
 
-    /// A value's description without the names of its types, cut to a readable length.
+    /// A value's description without its bytes and the names of its types, cut to a readable length.
     private static func plain(_ value: Any) -> String {
         var words = "\(value)".split(separator: "HubCore.").joined().split(separator: "Optional").joined()
         while let start = words.firstRange(of: "replies: ["), let end = words.firstRange(of: "forgotOthers: ") {
             words.removeSubrange(start.lowerBound..<end.upperBound)
         }
-        return String(words.prefix(1_200))
+        while let start = words.firstRange(of: "bytes: ["), let end = words[start.upperBound...].firstIndex(of: "]") {
+            words.replaceSubrange(start.lowerBound...end, with: "bytes")
+        }
+        return String(words.prefix(4_000))
     }
 
     func note(_ effect: HubEffect, _ hub: HostedHub) {

@@ -35,8 +35,7 @@ struct OnceBook {
     /// The timers and call-backs that have fired.
     var timers: Set<Int> = []
 
-    /// The timers that a merge has taken from a state with one copy. Such a state forks if its node fails too, and its
-    /// timers may fire again.
+    /// The timers that may fire again, because a merge has taken them from a fork.
     var forkedTimers: Set<Int> = []
 
     mutating func add(_ debt: Debt, as call: Int) {

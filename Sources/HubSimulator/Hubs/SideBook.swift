@@ -10,6 +10,8 @@ struct SideBook {
     /// The members that it has lost from sight, and that `most` still counts.
     private var missing: [Member] = []
     private var most = 0
+    /// Whether the last event was a message that has had no effects yet.
+    var hasMessages = false
 
     /// Fails unless the strategy is a majority or static quorum.
     init?(_ strategy: any PartitionStrategy) {
@@ -51,8 +53,11 @@ extension HostedHub {
     /// A side without quorum starts nothing.
     func checkSide(after event: HubEvent, _ effects: ArraySlice<HubEffect>) {
         if world.areSidesSet { return }
+        // The effects of an event include those of the messages just before it, which came while there was a quorum.
+        let mayStart = side?.hasMessages == true && side?.lacksQuorum(without: world.leavers) == false
+        if case .received = event { side?.hasMessages = effects.isEmpty } else { side?.hasMessages = false }
         if case .viewChanged(let view) = event { world.leavers.formUnion(side?.see(view) ?? []) }
-        guard side?.lacksQuorum(without: world.leavers) ?? false else { return }
+        guard !mayStart, side?.lacksQuorum(without: world.leavers) ?? false else { return }
         for effect in effects {
             switch effect {
             case .startInstances(let orders):
