@@ -80,7 +80,8 @@ struct Courier: Sendable {
 
 // A send leaves after its commit, and the next one to that receiver after the receiver's. The receiver remembers the
 // last number of each origin, and is told to forget it once no instance can repeat the send. For that, an attempt
-// begins only within `Limits.sendConfirmation` of a commit, which an instance that was replaced cannot get.
+// begins only within `Limits.sendConfirmation` of a commit, which an instance that was replaced cannot get. That
+// holds on both clocks, because the wall clock can run ahead, as in a test cluster.
 extension Agenda {
     package mutating func send(
         _ call: KeptCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, deadline: Duration? = nil
@@ -196,6 +197,7 @@ extension Agenda {
             (send.id.origin == origin ? send.id.number <= commit.sends : commit.serial >= courier.inheritedSerial)
                 && commit.serial >= courier.lanes[send.receiver]?.serial ?? 0
                 && commit.since.duration(to: now) < Limits.sendConfirmation
+                && wall < (committedAt ?? wall).later(by: Limits.sendConfirmation)
         }
         guard isOrphan || isCommitted == true else { return courier.parked.append(send.receiver) }
         if send.abandoned == nil, courier.lanes[send.receiver]?.missingSince != nil {

@@ -103,6 +103,8 @@ package struct Agenda: Sendable {
     private(set) var lastSerial: UInt64 = 0
     private(set) var commitsUnderWay = 0
     private(set) var committed: Commit?
+    /// When that commit was first seen, on the clock by which receivers are told to forget.
+    private(set) var committedAt: WallTime?
     private var isTouching = false
     var pausedUntil = Instant(nanoseconds: .min)
     /// The process's state has ended, so there is nothing to commit. Only its sends go on.
@@ -266,7 +268,7 @@ extension Agenda {
     /// - Parameter isHeld: `false` if the copies have failed to take it.
     package mutating func ended(_ commit: Commit, isCopied: Bool, at now: Instant) {
         commitsUnderWay -= 1
-        if isCopied, commit.serial > committed?.serial ?? 0 { committed = commit }
+        if isCopied, commit.serial > committed?.serial ?? 0 { (committed, committedAt) = (commit, nil) }
         if !isCopied { (wantsCommit, pausedUntil) = (true, now.advanced(by: Limits.copyRetry)) }
         courier.unpark()
     }
@@ -283,6 +285,7 @@ extension Agenda {
         at now: Instant, wall: WallTime, isInTurn: Bool, isMember: (Incarnation) -> Bool = { _ in true }
     ) -> Step {
         var step = Step()
+        if committedAt == nil { committedAt = wall }
         // A few expired keys are no reason for a snapshot.
         if let last = state.keyOrder.last.flatMap({ state.keys[$0]?.expires }) {
             if last <= wall { forgetKeys(at: wall) } else { step.alarm = last }
