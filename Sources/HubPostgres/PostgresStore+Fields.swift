@@ -19,7 +19,7 @@ extension PostgresStore: FieldIndexing {
         ]
         var answer = IndexAnswer()
         let all = scope(of: search.fields, search.tags, in: hub) + parameters
-        for row in try await database.rows(of: Self.finding, all, columns: 3) {
+        for row in try await database.query(Self.finding, all, columns: 3) {
             switch String(decoding: row[0], as: UTF8.self) {
             case "match": answer.matches.append((row[1], row[2]))
             case "gap": answer.gaps.append(child(at: row[1]))
@@ -34,14 +34,14 @@ extension PostgresStore: FieldIndexing {
     ) {
         guard try await database.mayIndex() else { return ([], after) }
         let parameters = scope(of: fields, fields.tags, in: hub) + [.bytes(after), .number(Int64(limit))]
-        let places = try await database.rows(of: Self.listingGaps, parameters).map { $0[0] }
+        let places = try await database.query(Self.listingGaps, parameters).map { $0[0] }
         return (places.map(child), (places.last ?? after) + [0])
     }
 
     package func countGaps(in fields: FieldSet, of hub: HubID) async throws -> Int {
         guard try await database.mayIndex() else { return 0 }
         let parameters = scope(of: fields, fields.tags, in: hub) + [.bytes([]), .number(Int64(Limits.countedGaps))]
-        let rows = try await database.rows(of: "select int8send(count(*)) from (\(Self.listingGaps)) gaps", parameters)
+        let rows = try await database.query("select int8send(count(*)) from (\(Self.listingGaps)) gaps", parameters)
         return rows.first.map { number($0[0]) } ?? 0
     }
 

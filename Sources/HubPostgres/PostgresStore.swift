@@ -81,7 +81,9 @@ public struct PostgresStore: HubStore {
             .name(cluster), .name(hub), .bytes(Array(part.rawValue.utf8)), .name(last ?? ""),
             .number(Int64(max(0, limit))), .number(Int64(Limits.storeBatchBytes)),
         ]
-        return try await database.rows(of: statement, parameters, columns: 3).map { row in
+        // A query without an index reads all states. Timers and starts wait for the other listings.
+        let run = part == .state ? database.query : database.rows
+        return try await run(statement, parameters, 3).map { row in
             StoredRecord(
                 key: .init(hub: hub, part: part, child: ChildID(bytes: row[0])), version: row[1], value: row[2])
         }

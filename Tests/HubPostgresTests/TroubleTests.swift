@@ -117,6 +117,22 @@
             }
         }
 
+        @Test("queries that hang leave connections for saves", .live)
+        func queries() async throws {
+            let driver = LibpqDriver(database.address)
+            let store = PostgresStore(driver)
+            _ = try await store.write([record])
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for _ in 0..<12 {
+                    group.addTask { _ = try? await Database(driver).query("\(Self.backend) from pg_sleep(600)", []) }
+                }
+                defer { group.cancelAll() }
+                try await eventually { try await backends(in: "PgSleep") == 2 }
+                #expect(try await store.write([PostgresTests.state("x", 2)]).isEmpty)
+                #expect(try await backends(in: "PgSleep") == 2)
+            }
+        }
+
         @Test("an unused pool keeps one connection until it is closed", .live)
         func unused() async throws {
             struct Driver: PostgresDriver {

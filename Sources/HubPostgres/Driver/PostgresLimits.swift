@@ -6,6 +6,8 @@ enum PostgresLimits {
     static let usesToPrepare = 8
     /// The values in one statement, unless one alone is larger. PostgreSQL refuses a message of a gigabyte.
     static let statementBytes = 16 << 20
+    /// The queries that a store runs at once through a driver of unknown size.
+    static let queries = 2
     /// Statements that wait for a connection.
     static let waitingStatements = 10_000
     /// How long libpq tries each address, unless the connection string has `connect_timeout`.

@@ -8,7 +8,8 @@
     /// Each connection has a thread of its own, so no thread of Swift's pool ever waits. Connections open on demand,
     /// are replaced when they break, and all but one close after a minute without use. While the server refuses more,
     /// statements share those that are open.
-    public final class LibpqDriver: PostgresDriver {
+    public final class LibpqDriver: PostgresDriver, SharingQueries {
+        let queries: Turns
         private let pool: Result<ConnectionPool, HubError>
 
         /// Creates a pool without connecting. Invalid settings fail the hub's initializer.
@@ -18,9 +19,10 @@
         ///     it leaves out comes from libpq's environment variables and password file, except `connect_timeout` and
         ///     `target_session_attrs`: unless the string sets them, they are 4 seconds and `read-write`, whatever
         ///     `PGCONNECT_TIMEOUT` and `PGTARGETSESSIONATTRS` say.
-        ///   - connections: how many may be in use at once.
+        ///   - connections: how many may be in use at once. Queries use at most half of them, or the only one.
         ///   - timeLimit: how long a statement may wait for a connection, and how long the server may be silent.
         public init(_ address: String, connections: Int = 4, timeLimit: Duration = .seconds(30)) {
+            queries = Turns(atOnce: max(1, connections / 2))
             pool = Result { () throws(HubError) in
                 guard connections > 0, timeLimit > .zero else {
                     throw HubError(

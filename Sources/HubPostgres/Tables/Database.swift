@@ -9,10 +9,12 @@ final class Database: Sendable {
     private let hasReadingWrite = Atomic(false)
     private let hasEntries = Atomic(false)
     private let isReadOnly: Bool
+    private let queries: Turns
 
     /// - Parameter isReadOnly: the tables must exist, and stay as they are.
     init(_ driver: any PostgresDriver, isReadOnly: Bool = false) {
         (self.driver, self.isReadOnly) = (driver, isReadOnly)
+        queries = (driver as? any SharingQueries)?.queries ?? Turns(atOnce: PostgresLimits.queries)
     }
 
     /// - Parameter columns: how many each row must have.
@@ -30,6 +32,11 @@ final class Database: Sendable {
             if !(error is CancellationError) { isPrepared.store(false, ordering: .relaxed) }
             throw error
         }
+    }
+
+    /// Runs a statement that may take long. Only a few run at once, so that saves and probes find a connection.
+    func query(_ statement: String, _ parameters: [PostgresParameter], columns: Int = 1) async throws -> [[[UInt8]]] {
+        try await queries.take { try await rows(of: statement, parameters, columns: columns) }
     }
 
     /// `false` until a role that may has revised the functions.

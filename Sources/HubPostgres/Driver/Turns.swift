@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Lets a few tasks work at once, and the others in the order they came.
+actor Turns {
+    private var free: Int
+    private var waiting: [(number: Int, task: CheckedContinuation<Void, any Error>)] = []
+    private var lastNumber = 0
+
+    init(atOnce count: Int) { free = count }
+
+    func take<Value: Sendable>(_ body: @Sendable () async throws -> Value) async throws -> Value {
+        if free > 0 { free -= 1 } else { try await wait() }
+        defer { if waiting.isEmpty { free += 1 } else { waiting.removeFirst().task.resume() } }
+        try Task.checkCancellation()
+        return try await body()
+    }
+
+    private func wait() async throws {
+        lastNumber += 1
+        let number = lastNumber
+        try await withTaskCancellationHandler {
+            try await withCheckedThrowingContinuation { waiting.append((number, $0)) }
+        } onCancel: {
+            Task { await self.cancel(number) }
+        }
+    }
+
+    private func cancel(_ number: Int) {
+        guard let place = waiting.firstIndex(where: { $0.number == number }) else { return }
+        waiting.remove(at: place).task.resume(throwing: CancellationError())
+    }
+}
+
+/// A driver that knows how many of its connections the queries of all its stores may use.
+protocol SharingQueries {
+    var queries: Turns { get }
+}
