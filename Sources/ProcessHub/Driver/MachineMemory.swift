@@ -46,7 +46,7 @@ enum MachineMemory {
             UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines))
         }
 
-        private static func read(_ path: String) -> String? {
+        static func read(_ path: String) -> String? {
             FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) }
         }
     #else

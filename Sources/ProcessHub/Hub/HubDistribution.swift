@@ -102,11 +102,11 @@ struct ProcessorTime {
     private var used = Clock.processorNanoseconds()
     private var at = Clock.elapsedNanoseconds()
 
-    /// The fraction of all cores used since the last call, from 0 to 1.
+    /// The fraction of the available cores used since the last call, from 0 to 1.
     mutating func fraction() -> Double {
         let (used, now) = (Clock.processorNanoseconds(), Clock.elapsedNanoseconds())
         defer { (self.used, at) = (used, now) }
         return Double(used - self.used) / Double(max(1, now - at))
-            / Double(max(1, ProcessInfo.processInfo.activeProcessorCount))
+            / MachineCores.available()
     }
 }

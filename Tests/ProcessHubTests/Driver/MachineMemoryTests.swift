@@ -34,6 +34,28 @@ import Testing
             #expect(MachineMemory.bytes(of: text) == bytes)
         }
 
+        @Test(
+            "the cores are those of the strictest cgroup, if that has fewer than the machine",
+            arguments: [
+                ("25000 100000\n", 0.25), ("max 100000\n", 0.5), ("900000 100000", 0.5), ("1 0", 0.5), ("", 0.5),
+            ])
+        func cores(limit: String, cores: Double) throws {
+            let root = FileManager.default.temporaryDirectory.appending(path: "container-\(UUID())")
+            defer { try? FileManager.default.removeItem(at: root) }
+            #expect(MachineCores.available(under: root.path) == Double(ProcessInfo.processInfo.activeProcessorCount))
+            let files = [
+                "proc/self/cgroup": "0::/pod\n", "sys/fs/cgroup/cpu.max": "50000 100000\n",
+                "sys/fs/cgroup/pod/cpu.max": limit,
+            ]
+            for (path, text) in files {
+                let file = root.appending(path: path)
+                try FileManager.default.createDirectory(
+                    at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+                try Data(text.utf8).write(to: file)
+            }
+            #expect(MachineCores.available(under: root.path) == cores)
+        }
+
         distributed actor Shelf: Entity {
             var state = 0
 
