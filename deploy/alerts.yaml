@@ -14,8 +14,15 @@ groups:
         expr: rate(process_hub_refused_calls_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses calls because a queue is full"
+          summary: "{{ $labels.instance }} refuses calls"
           description: "`phub top` lists the longest queues. Spread the work, speed up the methods or add nodes."
+      - alert: ProcessHubOverloaded
+        expr: process_hub_overloaded > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing calls, and its limit is the {{ $labels.limit }}"
+          description: Add nodes for the processor, speed up the database, or split the process that `phub top` names.
       - alert: ProcessHubCertificateExpires
         expr: process_hub_certificate_seconds_left < 14 * 86400
         labels: {severity: warning}

@@ -71,6 +71,7 @@ struct Attempts {
         guard let fault = reply.fault, fault.outcome != .executed else { return nil }
         if fault.outcome == .unknown { isInDoubt = true }
         let repeats = fault.code == "unauthorized" ? isQueued || !hadFreshToken : fault.retry
+        if fault.code == "overloaded" { failures = max(failures, ClientLimits.overloadedFailures) }
         let pause = ClientLimits.pause(after: failures, chance: chance)
         failures += 1
         return repeats && pause < timeLeft ? pause : nil

@@ -19,6 +19,8 @@ package enum ClientLimits {
     static let unreadResults = 1_000
     /// How many ids an outbox sends to at once.
     static let lanes = 16
+    /// An overloaded server counts as so many failures, so that the pause is longer than its `Retry-After`.
+    static let overloadedFailures = 5
 
     /// Doubles from 0.1 to 5 seconds. `chance`, from 0 to 1, takes up to half of it off.
     static func pause(after failures: Int, chance: Double) -> Duration {

@@ -208,7 +208,10 @@ extension Gateway.Processes {
             throw GatewayFault(.badRequest, "undecodableArguments")
         }
         do {
-            let output = try await withCallDeadline(GatewayLimits.requestTime) { try await run(process, input) }
+            let age = call.born.map { Date().timeIntervalSince1970 - Double($0) / 1_000 } ?? 0
+            let output = try await gateway.hub.withRequest(to: process.id, of: Kind.kind, age: .seconds(age)) {
+                try await withCallDeadline(GatewayLimits.requestTime) { try await run(process, input) }
+            }
             return try JSONObject(["outcome": Wire.Outcome.executed, "result": output]).encoded()
         } catch let error where Self.lists(type(of: error)) {
             throw RemoteError(describing: error)

@@ -38,6 +38,7 @@ struct GatewayFault: Error {
         case let error as any HTTPResponseError where error.status.kind == .clientError:
             self = [.unauthorized, .tooMany].first { $0.status == error.status } ?? .forbidden
         case let error as HubError where error.code == .invalidName || error.code == .wrongKind: self.init(error)
+        case let error as HubError where error.code == .overloaded: self = .overloaded
         default:
             self.init(.internalServerError, "internalFault", retry: true)
             cause = error
@@ -50,7 +51,10 @@ struct GatewayFault: Error {
         case let fault as Self:
             self = fault
             return
-        case let error as HubError: self.init(error)
+        case let error as HubError:
+            self.init(error)
+            // The node that refuses calls logs that once.
+            if error.code == .overloaded, error.outcome == .notExecuted { return }
         case is RemoteError: self = .thrown
         case is CancellationError: self.init(.serviceUnavailable, "cancelled", .unknown, retry: true)
         default: self.init(.internalServerError, "internalFault", .unknown)
@@ -81,7 +85,7 @@ struct GatewayFault: Error {
         fields["value"] = value
         let json = value == nil ? plain : (try? JSONObject(["error": JSONObject(fields)]).encoded()) ?? plain
         var response = Response(status, json: json ?? Data())
-        if status == .tooManyRequests { response.headers[.retryAfter] = "1" }
+        if status == .tooManyRequests || wire.code == Self.overloaded.wire.code { response.headers[.retryAfter] = "1" }
         if status == .unauthorized { response.headers[.wwwAuthenticate] = "Bearer" }
         return response
     }

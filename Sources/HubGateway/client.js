@@ -193,6 +193,8 @@ class Connection {
             if (!error) return result;
             // The next command asks the time first, so it is not in doubt if we are offline.
             if (error.outcome === "unknown" || error.code === "tooEarly") this.clock.wall = -Infinity;
+            // The pause is then longer than the server's Retry-After.
+            if (error.code === "overloaded") failures = Math.max(failures, 5);
             const time = pause(failures);
             const repeats = attempts.failed(error) && Date.now() + time < end && await sleep(time, signal);
             if (!repeats || Date.now() > end) throw attempts.verdict;

@@ -30,7 +30,7 @@ public protocol HubStore: Sendable {
     /// Writes records, and returns once they are durable.
     ///
     /// A record replaces the stored one with its key, unless that has a higher ``StoredRecord/version``. This keeps a
-    /// partitioned node from overwriting the state of a later activation.
+    /// partitioned node from overwriting the state of a later activation. A hub may have three writes under way.
     ///
     /// - Returns: the keys of the records that were rejected as stale.
     /// - Throws: ``OversizedRecords`` if some records are too large, after writing the rest. The hub does not retry

@@ -111,7 +111,7 @@ struct SimulateCommand: ParsableCommand {
         CampaignReport(campaign, failures: failures, in: clock.now - start).print(rarest: rarest)
         if failures > 0 { throw ExitCode.failure }
         // Full coverage needs many seeds and no profile.
-        let covered: [Profile?] = [nil, .forks, .records, .stops, .entities, .recommended]
+        let covered: [Profile?] = [nil, .forks, .records, .stops, .entities, .recommended, .overload]
         guard !withoutHubs, seeds >= 500, covered.contains(profile) else { return }
         let missing = campaign.marks.missing.filter {
             Mark.stateCases.contains($0) == (profile == .forks)
@@ -119,6 +119,7 @@ struct SimulateCommand: ParsableCommand {
                 && Mark.stopCases.contains($0) == (profile == .stops)
                 && Mark.entityCases.contains($0) == (profile == .entities)
                 && Mark.recommendedCases.contains($0) == (profile == .recommended)
+                && Mark.overloadCases.contains($0) == (profile == .overload)
         }
         if !missing.isEmpty { throw ExitCode.failure }
     }

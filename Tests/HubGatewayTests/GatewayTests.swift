@@ -43,6 +43,19 @@ struct GatewayTests {
         #expect(GatewayFault(calling: HubError(.startFailed, "", outcome: .notExecuted, cause: cause)).wire.retry)
     }
 
+    @Test("an overload is not logged for each request, and a client waits longer than its Retry-After")
+    func overload() {
+        let error = HubError(.overloaded, "", outcome: .notExecuted)
+        let fault = GatewayFault(calling: error)
+        #expect(fault.cause == nil && fault.status == .serviceUnavailable)
+        #expect(fault.response.headers[.retryAfter] == "1")
+        let pauses = [0.0, 1].compactMap { chance in
+            var attempts = Attempts()
+            return attempts.ended(with: Reply(fault.wire), timeLeft: .seconds(30), chance: chance)
+        }
+        #expect(Set(pauses).count == 2 && pauses.allSatisfy { $0 > .seconds(1) })
+    }
+
     @Test("a request that is refused starts nothing")
     func refusals() async throws {
         try await Site.run { site throws in

@@ -74,6 +74,46 @@ struct OverviewTests {
         }
     }
 
+    distributed actor Turnstile: Entity {
+        var state = 0
+
+        distributed func pass() async -> Int {
+            try? await Task.sleep(for: .milliseconds(40))
+            state += 1
+            return state
+        }
+    }
+
+    @Test("an entity with too many calls refuses only its own, and phub top names it")
+    func overloaded() async throws {
+        try await AdminCluster.run(["a", "b"]) {
+            $0.processes.append(Turnstile.self)
+        } _: { cluster in
+            let hot = cluster.hubs[0][Turnstile.self, "hot"]
+            _ = try await hot.pass()
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                defer { group.cancelAll() }
+                for _ in 0..<600 {
+                    group.addTask { _ = try await withCallDeadline(.seconds(600)) { try await hot.pass() } }
+                }
+                try await ask(until: { (error: HubError?) in
+                    error?.message.contains("mailbox") == true && error?.outcome == .notExecuted
+                }) {
+                    do { _ = try await withCallDeadline(.milliseconds(200)) { try await hot.pass() } } catch {
+                        return error as? HubError
+                    }
+                    return nil
+                }
+                #expect(try await cluster.hubs[0][Turnstile.self, "cold"].pass() == 1)
+                try await ask(until: {
+                    $0.output.contains(#/refuses calls: .*one process is the limit: .*Turnstile:hot/#)
+                }) {
+                    try await cluster.phub("top")
+                }
+            }
+        }
+    }
+
     @Test("a dead node is shown until it returns")
     func returning() async throws {
         try await AdminCluster.run { cluster in

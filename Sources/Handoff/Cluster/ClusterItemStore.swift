@@ -184,7 +184,7 @@ extension ClusterItemStore {
         return try await unstoppable { () async throws(HandoffError) -> (held: HeldItem, bytes: [UInt8])? in
             do {
                 let found = try await withCallDeadline(Self.patience) {
-                    try await self.take(id, claim, insteadOf: lost)
+                    try await withoutAdmission { try await self.take(id, claim, insteadOf: lost) }
                 }
                 if found == nil { self.shared.end(claim) }
                 return found
@@ -217,7 +217,9 @@ extension ClusterItemStore {
         let isHeld = try await unstoppable { () async throws(HandoffError) -> Bool in
             do {
                 let keeper = try self.hub.process(ChildID(item.id), as: ItemKeeper.self)
-                return try await withCallDeadline(Self.patience) { try await keeper.complete(item.claim.token) }
+                return try await withCallDeadline(Self.patience) {
+                    try await withoutAdmission { try await keeper.complete(item.claim.token) }
+                }
             } catch let error as HubError where error.saysGone {
                 return false
             } catch {
@@ -243,7 +245,7 @@ extension ClusterItemStore {
                 signal.ring()
             }
             let keeper = try hub.process(ChildID(id), as: ItemKeeper.self)
-            try await keeper.letGo(claim.token, because: problem)
+            try await withoutAdmission { try await keeper.letGo(claim.token, because: problem) }
         }
     }
 }

@@ -40,6 +40,8 @@ package struct ShownHealth: Codable, Hashable, Sendable {
     package var storeLag: Double?
     package var storeFault: String?
     package var isPartitioned: Bool
+    /// Why it has lately refused calls. Earlier releases leave it out.
+    package var overloads: [Overload]?
 }
 
 package struct ShownDeadNode: Codable, Hashable, Sendable {

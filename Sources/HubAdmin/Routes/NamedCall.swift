@@ -52,7 +52,9 @@ struct NamedCall: Sendable {
         let result: (any Encodable)?
         do {
             func call() async throws -> (any Encodable)? {
-                try await hub.call(method, of: id, arguments, orStart: origin)
+                // A scoped token is an application's, and any other an operator's.
+                if request.grant != nil { return try await hub.call(method, of: id, arguments, orStart: origin) }
+                return try await withoutAdmission { try await hub.call(method, of: id, arguments, orStart: origin) }
             }
             let owner = request.tokenName
             result = if let key { try await withIdempotencyKey(key, owner: owner, call) } else { try await call() }

@@ -84,6 +84,13 @@ extension StartFault {
     /// No failure of the process: whoever asked for it looks for its stored specification, and asks again.
     package static let wrongSpeculation = StartFault(.startFailed, "its stored specification is needed")
 
+    /// No failure of the process: its node has refused or dropped the wake.
+    package init(_ bottleneck: Bottleneck) { self = Self.refusedWakes[Int(bottleneck.rawValue)] }
+
+    package var bottleneck: Bottleneck? { Self.refusedWakes.firstIndex(of: self).map { Bottleneck.allCases[$0] } }
+
+    private static let refusedWakes = Bottleneck.allCases.map { StartFault(.overloaded, $0.reason) }
+
     /// How the text of a fault begins if the kind cannot decode the state. Earlier releases show it as a thrown error.
     package static let unreadableMark = "this release cannot read the saved state of "
 

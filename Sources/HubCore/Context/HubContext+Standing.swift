@@ -91,6 +91,13 @@ extension HubContext {
         }
     }
 
+    var isCordoned: Bool { mutating get { view?[node]?.service == .damped } }
+
+    /// Whether children stay here although another node has become their owner.
+    var keepsChildren: Bool {
+        mutating get { drain == nil && !isEvacuating && (isCordoned || !candidates.movesOnJoin) }
+    }
+
     /// Whether children of unreachable members may be taken over: those members now know that they lack quorum.
     func isPastMargin() -> Bool { now >= takeoverFrom }
 

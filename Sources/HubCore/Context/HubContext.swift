@@ -108,6 +108,8 @@ enum Due: Equatable, Sendable {
     case stranding
     /// Repeat this node's share to those that have not answered.
     case share
+    /// End more of the instances that doze.
+    case dozers
     /// Repeat which processes this node follows, and expire those of others.
     case follows
 }

@@ -48,6 +48,8 @@ package enum HubNote: Equatable, Sendable {
     case unlistedExpected
     /// Wakes have waited too long for these members to say what they run, and go on.
     case sharesUnanswered(by: [NodeName])
+    /// A wake would have waited too long for its start.
+    case wakeRefused
     case saving(SavingNote)
     indirect case fitness(FitnessNote)
     /// The child is about to leave this node, or to be taken over by it.

@@ -193,8 +193,15 @@ extension DurabilityMachine {
 
     /// Everything that depends on the members is looked at again, a part at a time.
     mutating func membersChanged() {
+        let isAlone = settings.store == .shared && !settings.sendsCopies && placement.keepers.isEmpty
+        let wasAlone = exchange(&dependsOnlyOnStore, with: isAlone)
         if flows.isEmpty, fences.open.isEmpty { return }
-        unchosen = flows.keys.sorted(by: >)
+        if isAlone, wasAlone {
+            let waiting = flows.selectKeys { $0.standing != .serving || $0.isShort || !$0.reach.missed.isEmpty }
+            unchosen = Set(unchosen + waiting).sorted(by: >)
+        } else {
+            unchosen = flows.keys.sorted(by: >)
+        }
         lackingNodes = 0
         fences.unjudged = fences.open.keys.sorted(by: >)
         workLater()

@@ -13,6 +13,7 @@ package struct Idleness: Equatable, Sendable {
     private let idle: Duration
     /// The number of finished turns at the last look.
     private var turns: UInt64
+    private let firstTurns: UInt64
     /// An upper bound for the time of the last call.
     package private(set) var since: Instant
     /// When to look again.
@@ -27,11 +28,29 @@ package struct Idleness: Equatable, Sendable {
     package init(_ idle: Duration, turns: UInt64, at now: Instant) {
         self.idle = idle
         self.turns = turns
+        firstTurns = turns
         since = now
         // Instances that begin at about the same time are looked at together, so they also fall asleep in one batch.
         let step = max(1, min(idle / 16, Limits.idleStep).wholeNanoseconds)
         next = now.advanced(by: idle / 4)
         next.nanoseconds -= next.nanoseconds % step
+    }
+
+    /// Those with the lowest sleep first when memory is short. So a crawler displaces only the entities that it wakes.
+    package func worth(turns: UInt64) -> (isCalledAgain: Int, since: Int64) {
+        turns > firstTurns + 1 ? (1, turns == self.turns ? since.nanoseconds : .max) : (0, since.nanoseconds)
+    }
+
+    /// The time without a turn that the looks have shown.
+    package func quiet(turns: UInt64, at now: Instant) -> Duration {
+        turns == self.turns ? since.duration(to: now) : .zero
+    }
+
+    /// Whether an instance may fall asleep without a last save.
+    ///
+    /// - Parameter quiet: the time since its last turn.
+    package static func mayDoze(quiet: Duration, isBusy: Bool, isSaved: @autoclosure () -> Bool) -> Bool {
+        quiet >= Limits.quietBeforeDoze && !isBusy && isSaved()
     }
 
     /// - Parameters:

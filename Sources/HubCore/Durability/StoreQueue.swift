@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Each lane has one write under way at a time. No process has records under way in both.
+internal import DequeModule
+
+/// Each lane has one write under way at a time. No process has records under way in two.
 package enum StoreLane: Int, CaseIterable, Sendable {
     case main
     /// For ``SuspectWrites``, so that no other process waits for them.
     case side
+    /// Takes over from the main lane while that is late, and the other way round.
+    case spare
+
+    /// The lane that takes the same records.
+    var twin: StoreLane { self == .main ? .spare : .main }
 }
 
 /// What to do after a write has ended.
@@ -23,6 +30,8 @@ package struct StoreOutcome: Sendable {
 ///
 /// A batch that fails is followed by a probe. If that fails too, the store is away, and all records stay queued until it
 /// recovers. Otherwise the batch is split in the side lane.
+///
+/// A shared store works on several writes at once. There, a batch that is late holds up only its own processes.
 package struct StoreQueue: Sendable {
     private enum Probe {
         case afterFailure(String)
@@ -38,6 +47,11 @@ package struct StoreQueue: Sendable {
         var probe: Probe?
         /// Whether a writer is at work, or is about to be.
         var isWriting = false
+        var isFull = false
+        /// The processes of a late batch, whose later records wait for it.
+        var late: Set<ChildID>?
+        /// The time of the quickest write that has overtaken it.
+        var overtakenIn: Duration?
 
         mutating func finish() -> [QueuedWrite] {
             defer { (batch, places) = ([], [:]) }
@@ -51,10 +65,13 @@ package struct StoreQueue: Sendable {
     }
 
     private var waiting: [StoreKey: QueuedWrite] = [:]
-    private var order = PiecedQueue<StoreKey>()
+    private var order = Deque<StoreKey>()
     /// The first numbers of the records that wait again, after some time among the suspects.
     private var returned: [StoreKey: UInt64] = [:]
-    private var suspects = SuspectWrites()
+    /// The keys that wait for a late batch, in their order.
+    private var held: [StoreKey] = []
+    private var pace = WritePace()
+    private var suspects: SuspectWrites
     private var lanes = StoreLane.allCases.map { _ in Lane() }
     private var probeTime = Duration.zero
     /// The number of the last record that was added.
@@ -62,7 +79,15 @@ package struct StoreQueue: Sendable {
     /// Failed probes since the last batch was written.
     package private(set) var failures = 0
 
-    package init() {}
+    package init(isShared: Bool = false) { suspects = SuspectWrites(takesLarge: isShared) }
+
+    /// How long the records that wait will take, with the batch before them, if the store is known to limit that.
+    package var expectedWait: Duration {
+        pace.recordTime.map { $0 * (order.count + min(order.count, Limits.storeBatch)) } ?? .zero
+    }
+
+    /// When to call ``isLate(_:)`` for a write to a shared store.
+    package var lateAfter: Duration { pace.lateAfter }
 
     package var isWriting: Bool { lanes.contains(where: \.isWriting) }
     package var unsaved: Int { lanes.reduce(waiting.count + suspects.count) { $0 + $1.batch.count } }
@@ -86,7 +111,11 @@ package struct StoreQueue: Sendable {
             defer { lanes[lane.rawValue].isWriting = true }
             return !lanes[lane.rawValue].isWriting
         }
-        if !waiting.isEmpty, begins(.main) { return .main }
+        func isNeeded(_ lane: StoreLane) -> Bool {
+            order.count > 0 && (!lanes[lane.twin.rawValue].isWriting || lanes[lane.twin.rawValue].late != nil)
+        }
+        if isNeeded(.main), begins(.main) { return .main }
+        if isNeeded(.spare), begins(.spare) { return .spare }
         return suspects.hasWork && begins(.side) ? .side : nil
     }
 
@@ -101,8 +130,10 @@ package struct StoreQueue: Sendable {
 
     /// The records before this value of ``last`` are written, except those of suspects.
     package var firstUnwritten: UInt64 {
-        let first = min(order.first.flatMap { waiting[$0]?.number } ?? .max, returned.values.min() ?? .max)
-        return lanes[StoreLane.main.rawValue].batch.reduce(first) { min($0, $1.number) }
+        var first = min(order.first.flatMap { waiting[$0]?.number } ?? .max, returned.values.min() ?? .max)
+        for key in held { first = min(first, waiting[key]?.number ?? .max) }
+        for lane in [StoreLane.main, .spare] { first = lanes[lane.rawValue].batch.reduce(first) { min($0, $1.number) } }
+        return first
     }
 
     /// Whether one of these processes is suspected and has an unwritten record up to a value of ``last``.
@@ -130,23 +161,63 @@ extension StoreQueue {
     /// The batch to write, which stays the same while the store is away; `nil` ends the writer's work.
     package mutating func take(in lane: StoreLane) -> [StoreWrite]? {
         var batch = lanes[lane.rawValue].finish()
-        if batch.isEmpty { batch = lane == .main ? takeWaiting() : suspects.take() }
+        if batch.isEmpty { batch = lane == .side ? suspects.take() : takeWaiting(for: lane) }
         lanes[lane.rawValue].batch = batch
         lanes[lane.rawValue].isWriting = !batch.isEmpty
         return batch.isEmpty ? nil : batch.map(\.write)
     }
 
-    private mutating func takeWaiting() -> [QueuedWrite] {
+    private mutating func takeWaiting(for lane: StoreLane) -> [QueuedWrite] {
+        let late = lanes[lane.twin.rawValue].late
+        guard late != nil || lanes[lane.twin.rawValue].batch.isEmpty else { return [] }
         var (batch, bytes) = ([QueuedWrite](), 0)
         while batch.count < Limits.storeBatch, let key = order.first, let place = waiting.index(forKey: key) {
-            bytes += waiting.values[place].write.byteCount
-            guard batch.isEmpty || bytes <= Limits.storeBatchBytes else { break }
-            _ = order.popFirst()
+            if let late, key.subject.map(late.contains) == true {
+                held.append(order.removeFirst())
+                continue
+            }
+            let size = waiting.values[place].write.byteCount
+            guard batch.isEmpty || bytes + size <= Limits.storeBatchBytes else { break }
+            order.removeFirst()
             var record = waiting.remove(at: place).value
             if !returned.isEmpty, let number = returned.removeValue(forKey: key) { record.number = number }
-            if !suspects.adopt(record) { batch.append(record) }
+            if suspects.adopt(record, besides: batch) { continue }
+            batch.append(record)
+            bytes += size
         }
+        lanes[lane.rawValue].isFull = order.count > 0 && batch.count >= Limits.paceItems
         return batch
+    }
+
+    /// Lets other processes overtake the write that a lane has under way. None may overtake the hub's own records.
+    package mutating func isLate(_ lane: StoreLane) {
+        let subjects = lanes[lane.rawValue].batch.map(\.write.key.subject)
+        guard lane != .side, !subjects.isEmpty, !subjects.contains(nil), lanes[lane.rawValue].probe == nil else {
+            return
+        }
+        lanes[lane.rawValue].late = Set(subjects.compactMap(\.self))
+    }
+
+    /// Takes the batch out of a lane for good.
+    private mutating func release(_ lane: StoreLane) -> [QueuedWrite] {
+        if lanes[lane.rawValue].late.take() != nil { order.prepend(contentsOf: exchange(&held, with: [])) }
+        lanes[lane.rawValue].overtakenIn = nil
+        return lanes[lane.rawValue].finish()
+    }
+
+    private mutating func measure(_ lane: StoreLane, took time: Duration) {
+        let own = lanes[lane.rawValue]
+        pace.written(own.batch.count, isFull: own.isFull, took: time)
+        if lanes[lane.twin.rawValue].late != nil {
+            lanes[lane.twin.rawValue].overtakenIn = min(time, lanes[lane.twin.rawValue].overtakenIn ?? time)
+        }
+        // Only a quick write beside it shows that the batch was slow, and not the whole store.
+        if let other = own.overtakenIn, time > Limits.slowWrite + other * 2 {
+            probeTime = other
+            suspects.wasSlow(own.batch)
+        } else if own.late == nil {
+            suspects.wasQuick(own.batch)
+        }
     }
 
     /// The store has taken the batch.
@@ -155,7 +226,8 @@ extension StoreQueue {
     package mutating func written(in lane: StoreLane, took time: Duration, _ answer: (StoreKey) -> StoreAnswer)
         -> StoreOutcome
     {
-        let batch = lanes[lane.rawValue].finish()
+        if lane != .side { measure(lane, took: time) }
+        let batch = release(lane)
         failures = 0
         if lane == .side {
             let isSlow = time > Limits.slowWrite + probeTime * 2
@@ -183,7 +255,7 @@ extension StoreQueue {
     package mutating func probed(in lane: StoreLane, took time: Duration, pinned: Set<StoreKey> = []) -> StoreOutcome {
         probeTime = time
         guard case .afterFailure(let why)? = lanes[lane.rawValue].probe.take() else { return StoreOutcome() }
-        var batch = lanes[lane.rawValue].finish()
+        var batch = release(lane)
         for place in batch.indices where pinned.contains(batch[place].write.key) { batch[place].isPinned = true }
         lanes[lane.rawValue].batch = batch.filter { $0.write.key.subject == nil }
         guard let process = suspects.failed(batch) else { return StoreOutcome() }
@@ -203,7 +275,7 @@ extension StoreQueue {
             return StoreOutcome()
         }
         failures += 1
-        let behind = (lane == .main ? Array(waiting.values) : suspects.all).sorted { $0.number < $1.number }
+        let behind = (lane == .side ? suspects.all : Array(waiting.values)).sorted { $0.number < $1.number }
         var outcome = Self.outcome(for: lanes[lane.rawValue].batch + behind) { _ in .failed(why) }
         (outcome.fault, outcome.pause) = ((why, nil), Limits.storeRetry * (hurries ? 1 : min(failures, 4)))
         return outcome

@@ -2,7 +2,7 @@
 
 internal import DequeModule
 
-/// The records of processes that were in a failed batch, until each is written quickly.
+/// The records of processes that were in a failed batch or are slow, until each is written quickly, and large records.
 ///
 /// Batches begin with one process, the smallest, and double while they are quick. A process that has failed by itself or
 /// was slow goes alone, after the others.
@@ -18,21 +18,36 @@ struct SuspectWrites: Sendable {
     /// Those that are not under way.
     private var order = Deque<ChildID>()
     private var slow: Set<ChildID> = []
+    /// Those whose last batch was slow, perhaps because of another process.
+    private var doubted: Set<ChildID> = []
+    private let takesLarge: Bool
     private var width = 1
     /// The records that are not under way.
     private(set) var count = 0
 
+    init(takesLarge: Bool) { self.takesLarge = takesLarge }
+
     var hasWork: Bool { !order.isEmpty }
+    private var hasFailing: Bool { suspects.values.contains { $0.failures > 0 } }
     var all: [QueuedWrite] { suspects.values.flatMap(\.records) }
 
     func records(of subject: ChildID) -> [QueuedWrite] { suspects[subject]?.records ?? [] }
 
     /// Takes a record if its process is suspected.
-    mutating func adopt(_ record: QueuedWrite) -> Bool {
-        guard !suspects.isEmpty || !slow.isEmpty, let subject = record.write.key.subject else { return false }
+    ///
+    /// - Parameter batch: what it would be written with otherwise.
+    mutating func adopt(_ record: QueuedWrite, besides batch: [QueuedWrite] = []) -> Bool {
+        // A record that is only large must not wait for a process in trouble, or overtake one of its own.
+        let isLarge =
+            takesLarge && record.write.byteCount > Limits.largeRecordBytes && !hasFailing
+            && !suspects.keys.contains(where: slow.contains)
+            && !batch.contains { $0.write.key.subject == record.write.key.subject }
+        guard isLarge || !suspects.isEmpty || !slow.isEmpty, let subject = record.write.key.subject else {
+            return false
+        }
         if suspects[subject] == nil {
             if record.write.isTombstone { slow.remove(subject) }
-            guard slow.contains(subject) else { return false }
+            guard isLarge || slow.contains(subject) else { return false }
             order.append(subject)
         } else if record.write.isTombstone, let place = order.firstIndex(of: subject) {
             // A stop may be the cure.
@@ -87,7 +102,22 @@ struct SuspectWrites: Sendable {
         return later
     }
 
-    /// A batch of either lane has failed, although the store works.
+    /// A batch of another lane was slow. A process is to blame if it was alone, or if nearly none of the others was in
+    /// a slow batch before.
+    mutating func wasSlow(_ batch: [QueuedWrite]) {
+        let subjects = Set(batch.compactMap(\.write.key.subject))
+        let blamed = subjects.count == 1 ? subjects : subjects.intersection(doubted)
+        if blamed.count <= Limits.blamedProcesses, !hasFailing { slow.formUnion(blamed) }
+        if doubted.count >= Limits.slowProcesses { doubted = [] }
+        if slow.count >= Limits.slowProcesses { slow = [] }
+        doubted.formUnion(subjects)
+    }
+
+    mutating func wasQuick(_ batch: [QueuedWrite]) {
+        if !doubted.isEmpty { doubted.subtract(batch.lazy.compactMap(\.write.key.subject)) }
+    }
+
+    /// A batch of any lane has failed, although the store works.
     ///
     /// - Returns: the process that is to blame, if it was alone.
     mutating func failed(_ batch: [QueuedWrite]) -> ChildID? {

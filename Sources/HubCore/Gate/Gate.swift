@@ -26,6 +26,8 @@ package struct Gate: Hashable, Sendable {
         var window = ReplyWindow()
         var notes = TurnNotes()
         var limits = GateLimits.standard
+        /// At most one element, and only while the mailbox is long.
+        var backlog: [Backlog] = []
 
         static let none = Traffic()
     }
@@ -131,7 +133,7 @@ extension Gate {
     ///
     /// - Parameter turn: unique for each arrival, so it also identifies the attempt.
     package mutating func arrive(
-        _ turn: TurnID, from source: CallSource, chain: [TurnID], deadline: Instant, at now: Instant
+        _ turn: TurnID, from source: CallSource, chain: [TurnID], demand: Demand, at now: Instant
     ) -> Admission {
         let refusal =
             switch source {
@@ -140,8 +142,30 @@ extension Gate {
             }
         if let refusal { return refusal }
         if let refusal = refusalOfPhase { return .refuse(refusal) }
-        if deadline <= now { return .refuse(.deadlinePassed) }
+        if demand.deadline <= now { return .refuse(.deadlinePassed) }
+        guard mailboxTakes(demand, at: now) else { return .refuse(.overloaded) }
         return admit(Turn(id: turn, request: source.request), chain: chain)
+    }
+
+    /// The same for a call that is not refused for its waiting time.
+    package mutating func arrive(
+        _ turn: TurnID, from source: CallSource, chain: [TurnID], deadline: Instant, at now: Instant
+    ) -> Admission {
+        arrive(turn, from: source, chain: chain, demand: Demand(.begun, since: now, until: deadline), at: now)
+    }
+
+    private mutating func mailboxTakes(_ demand: Demand, at now: Instant) -> Bool {
+        let count = waitingCount
+        if count < Limits.measuredMailbox {
+            guard !box.isEmpty, !box[0].backlog.isEmpty else { return true }
+            guard box[0].backlog[0].isOverloaded(at: now) else {
+                box[0].backlog = []
+                return true
+            }
+        }
+        if box[0].backlog.isEmpty { box[0].backlog = [Backlog()] }
+        box[0].backlog[0].observe(isEmpty: count == 0, served: version, at: now)
+        return box[0].backlog[0].takes(demand, behind: count, at: now)
     }
 
     /// The response to an attempt that must not be executed; `nil` if it may be.

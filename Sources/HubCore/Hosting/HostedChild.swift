@@ -18,6 +18,7 @@ package struct HostedChild: Hashable, Sendable {
     package var isUnfenced = false
     /// The child's state is taken to belong to its start, so a rollback erases it. It moves with the child.
     package var ownsState = false
+    package var doze = Doze.awake
     /// At most one element. Declared after the small fields to avoid padding.
     private var rare: [Rare] = []
 
@@ -41,6 +42,22 @@ package struct HostedChild: Hashable, Sendable {
         /// The child has moved; only the record of the move remains. → waiting, queued, or gone
         case given
     }
+
+    /// See `HubMachine+Dozing.swift`.
+    package enum Doze: UInt8, Hashable, Sendable {
+        /// → asked
+        case awake
+        /// → busy, dozing
+        case asked
+        /// It moves instead.
+        case busy
+        /// → ending
+        case dozing
+        case ending
+    }
+
+    /// Whether its instance dozes, or is about to.
+    var mayDoze: Bool { phase == .active && doze != .awake && doze != .busy }
 
     /// Rarely used fields, boxed so that they cost an idle child one word.
     private struct Rare: Hashable, Sendable {

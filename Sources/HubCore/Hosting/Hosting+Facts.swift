@@ -44,14 +44,13 @@ extension Hosting {
             own = .arriving(epoch, isSourceThere: true, isPrepared: true)
         }
         // A cordoned node also keeps the children that were placed on it.
-        let isCordoned = hub.view?[hub.node]?.service == .damped
-        let isAtHome = hub.drain == nil && !hub.isEvacuating && (isCordoned || !hub.candidates.movesOnJoin)
-        let isPlaced = hub.registry.isPlaced(slot) && !(isCordoned && hub.registry.placedOn(slot).contains(hub.node))
+        let isPlaced =
+            hub.registry.isPlaced(slot) && !(hub.isCordoned && hub.registry.placedOn(slot).contains(hub.node))
         var facts = ChildFacts(
             node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,
             isOnStranger: isOnStranger, serves: hub.serves && hub.drain == nil, takesIn: hub.takesIn,
             mayStart: hub.doubt(about: .takingOver) == nil, mayGoOn: hub.doubt(about: .resuming) == nil,
-            movesToOwner: hub.acts && (!isAtHome || isPlaced)
+            movesToOwner: hub.acts && (!hub.keepsChildren || isPlaced)
         )
         facts.awaitsCount = hosted?.countedUntil.map { $0 > hub.now } ?? false
         let verdict = hub.shareVerdict(on: slot)

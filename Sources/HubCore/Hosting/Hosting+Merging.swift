@@ -42,7 +42,8 @@ extension Hosting {
     /// Takes an epoch above one that was promised to an instance that no longer exists. If it does, the two meet.
     mutating func outranked(_ instance: InstanceID, by epoch: Epoch, _ hub: inout HubContext) {
         guard hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions),
-            let (place, slot) = find(instance, &hub), let child = children[place], child.phase == .active
+            let (place, slot) = find(instance, &hub), let child = children[place], child.phase == .active,
+            !child.mayDoze
         else { return }
         children.change(place) { $0.outranker = epoch }
         guard child.leaving?.isCommitted != true, hub.doubt(about: .resuming) == nil,

@@ -43,19 +43,34 @@ extension Hosting {
         guard let slot = children[place]?.slot else { return }
         set(.queued, place)
         if !hub.registry.isWithheld(slot.slot) { show(place, &hub) }
-        startQueue.append(slot)
+        starts.append(slot, for: demand(for: place, &hub))
         _ = startMore(&hub)
     }
 
+    /// `nil` unless the child is being woken, and only calls wait for it.
+    func demand(for place: UInt32, _ hub: inout HubContext) -> Demand? {
+        guard let child = children[place], child.cause == .start, let demand = hub.decided.demand(for: child.slot.slot)
+        else { return nil }
+        return hub.decided.awaitsFirstInstance(of: child.slot.slot) ? demand : nil
+    }
+
+    /// Another operation waits for a child. If that cannot be refused, a queued child overtakes the wakes, and its entry
+    /// among those is skipped later.
+    mutating func joinStart(of slot: Slot, _ demand: Demand?) {
+        guard let child = children[slot] else { return }
+        if child.phase == .starting { starts.joined.insert(child.slot) }
+        if child.phase == .queued, starts.hasWakes, demand?.isRefusable != true { starts.append(child.slot) }
+    }
+
     mutating func canStart(_ hub: inout HubContext) -> Bool {
-        startQueue.count > 0 && children.starting < hub.settings.parallelStarts && !hub.isHalted
+        starts.count > 0 && children.starting < hub.settings.parallelStarts && !hub.isHalted
     }
 
     /// Starts queued children up to the limit on parallel starts.
     mutating func startMore(_ hub: inout HubContext) -> Bool {
         guard canStart(&hub), hub.budget > 0 else { return false }
         var claims: [OwnershipClaim] = []
-        while canStart(&hub), hub.budget > 0, let reference = startQueue.popFirst() {
+        while canStart(&hub), hub.budget > 0, let reference = starts.popFirst() {
             guard let slot = hub.registry.slot(of: reference), let place = children.place(of: slot),
                 phase(place) == .queued,
                 let instance = instance(place, &hub)
@@ -97,6 +112,9 @@ extension Hosting {
         if hub.registry.exposure(of: slot).isSpeculative, stop == nil {
             order.speculation = hub.settings.unlisted.contains(child.kind) ? .butForIdleTime : .exact
         }
+        if stop == nil, let demand = demand(for: place, &hub) {
+            order.demand = starts.leave(with: demand, at: hub.now)
+        }
         order.isHidden = hosted.arriving != nil
         order.isStateOnly = stop != nil || hub.barsInstances(of: slot)
         if order.isStateOnly != hosted.isStateOnly { children.change(place) { $0.isStateOnly = order.isStateOnly } }
@@ -126,6 +144,10 @@ extension Hosting {
 
     mutating func started(_ instance: InstanceID, _ hub: inout HubContext) {
         hub.budget -= 1
+        starts.noteStarted(at: hub.now)
+        if starts.joined.count > 2 * children.starting {
+            starts.joined = starts.joined.filter { children[$0.slot]?.phase == .starting }
+        }
         guard let (place, _) = find(instance, &hub), let child = children[place] else {
             // The instance has no record, so nothing else would stop it.
             return hub.step.stop(StopOrder(instance: instance, shutdown: Limits.childShutdown, cause: .superseded(nil)))
@@ -151,6 +173,7 @@ extension Hosting {
             hosted.phase = .active
             hosted.isActivated = true
             hosted.isSuspended = false
+            hosted.doze = .awake
             if child.move != nil { hosted.move = nil }
             if child.state != nil { hosted.state = nil }
             if child.waitsForHub { hosted.waitsForHub = false }

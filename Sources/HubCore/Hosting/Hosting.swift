@@ -4,8 +4,7 @@
 struct Hosting: Equatable, Sendable {
     var children = HostedChildren()
 
-    /// Children held back by the limit on parallel starts.
-    var startQueue = PiecedQueue<SlotReference>()
+    var starts: WaitingStarts
     /// Starting children that are not published yet, in start order.
     var withheld = PiecedQueue<Withheld>()
     var recovery = RetryScan()
@@ -30,7 +29,8 @@ struct Hosting: Equatable, Sendable {
     var receivedRivals: Set<Route> = []
     var rivalOrder = PiecedQueue<Route>()
 
-    init(parallelMoves: Int) {
+    init(parallelStarts: Int, parallelMoves: Int) {
+        starts = WaitingStarts(places: parallelStarts)
         self.parallelMoves = parallelMoves
         movesAtOnce = parallelMoves
     }

@@ -27,6 +27,10 @@ package enum HubEffect: Equatable, Sendable {
     case resumeInstances([InstanceID])
     /// Report the number of finished turns; each is answered by `turnsCounted`.
     case countTurns([InstanceID])
+    /// Close the gates of those that are idle and saved; all are answered by one `instancesDozed`.
+    case dozeInstances([InstanceID])
+    /// End dozing instances; each is answered by `instanceSlept`.
+    case sleepInstances([InstanceID])
     /// Stop instances concurrently; each is answered by `instanceEnded`. A starting instance stops after its
     /// initializer. Perform this after all messages, so that the new host expects the redirected calls.
     case stopInstances([StopOrder])
@@ -65,6 +69,7 @@ extension HubEffect {
         case .sealInstances(let orders): orders.map { ($0.instance, .seal($0)) }
         case .stopInstances(let orders): orders.map { ($0.instance, .stop($0)) }
         case .renewInstances(let orders): orders.map { ($0.instance, .renew($0.epoch)) }
+        case .sleepInstances(let instances): instances.map { ($0, .idled) }
         case .unsealInstances(let instances): instances.map { ($0, .unseal) }
         case .suspendInstances(let instances): instances.map { ($0, .suspend) }
         case .resumeInstances(let instances): instances.map { ($0, .resume) }

@@ -44,6 +44,8 @@ extension HubStep.Rest {
     fileprivate func end(_ effects: inout [HubEffect]) {
         if !sealed.isEmpty { effects.append(.sealInstances(sealed)) }
         if !counted.isEmpty { effects.append(.countTurns(counted)) }
+        if !dozing.isEmpty { effects.append(.dozeInstances(dozing)) }
+        if !sleeping.isEmpty { effects.append(.sleepInstances(sleeping)) }
         if !stops.isEmpty { effects.append(.stopInstances(stops)) }
         if let records { effects.append(.record(records)) }
         for (id, due) in answers { effects.append(.answer(OperationID(id), due)) }

@@ -27,6 +27,11 @@ extension HubMachine {
             return hub.registry.exposure(of: slot).isSpeculative
                 ? refuteSpeculation(slot) : hosting.restart(place, because: .start, &hub)
         }
+        // A refusal answers only those that waited when the wake was ordered.
+        let isJoined = hosting.starts.joined.remove(hub.registry.reference(to: slot)) != nil
+        if fault.bottleneck != nil, isJoined || hosting.demand(for: place, &hub) == nil {
+            return hosting.restart(place, because: .start, &hub)
+        }
         if fault == .unknownKind {
             hosting.drop(place, &hub)
             return failStarts(slot, fault, isElsewhere: isOwnedElsewhere(slot))
@@ -48,6 +53,22 @@ extension HubMachine {
             hosting.isBanned(place, &hub), let ban = hub.ban(of: slot)
         else { return }
         failStarts(slot, StartFault(ban.errorCode, ban.reason), isElsewhere: false)
+    }
+
+    /// Refuses the queued wakes that an overload would make late. One that somebody else needs goes back.
+    mutating func shedWakes() {
+        for reference in hosting.starts.shed(at: hub.now) {
+            guard let slot = hub.registry.slot(of: reference), let place = hosting.children.place(of: slot),
+                hosting.children[place]?.phase == .queued
+            else { continue }
+            let demand = hosting.demand(for: place, &hub)
+            if let demand, hosting.starts.isOverloaded(for: demand, at: hub.now),
+                hub.stops[hub.registry.id(of: slot)] == nil
+            {
+                failStarts(slot, StartFault(.wakes), isElsewhere: false)
+            }
+            if hosting.children.place(of: slot) != nil { hosting.starts.append(reference, for: demand) }
+        }
     }
 
     private mutating func isOwnedElsewhere(_ slot: Slot) -> Bool { hub.owner(of: slot).map { $0 != hub.node } ?? false }

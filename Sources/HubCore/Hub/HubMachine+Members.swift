@@ -45,7 +45,8 @@ extension HubMachine {
     private mutating func hasRedistributed() -> Bool {
         if changes.isSure == nil { changes.isSure = hub.isConfirmed() }
         guard sweep.left == 0, !hub.registry.hasDirty, hosting.children.takenOver == 0, hosting.moveQueue.count == 0,
-            !placer.isAskingStrategy(&hub), !hub.awaitsFirstReports()
+            listing.dozers.unanswered + listing.dozers.waiting.count == 0, !placer.isAskingStrategy(&hub),
+            !hub.awaitsFirstReports()
         else {
             return false
         }

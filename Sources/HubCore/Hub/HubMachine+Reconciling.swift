@@ -5,6 +5,7 @@
 extension HubMachine {
     mutating func look(at slot: Slot) {
         hub.budget -= 1
+        if endIfDozing(slot) { return }
         endReunionIfAlive(slot)
         if hub.stops.isEmpty || !advanceStop(of: slot) {
             if !hub.registry.isListed(slot) { listIfNeeded(slot) }
@@ -99,7 +100,7 @@ extension HubMachine {
                 continue
             }
             if sweep.recordsAll, hub.registry.isListed(slot) { hub.registry.noteUnrecorded(slot) }
-            if concerns(slot) { look(at: slot) }
+            if !needsNoLook(slot), concerns(slot) { look(at: slot) }
         }
         sweep.left -= given
         hub.budget -= given

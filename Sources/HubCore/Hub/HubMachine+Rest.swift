@@ -26,6 +26,7 @@ extension HubMachine {
         case .queued, .claiming, .starting, .hidden, .opening, .ending: return "\(child.phase)"
         case .active:
             if child.move != nil { return "moving" }
+            if child.mayDoze { return "falling asleep" }
             if child.isMerging || child.countedUntil != nil { return "meeting a duplicate" }
             return child.isSuspended || child.epoch.stamp < hub.runBegan ? "being resumed" : nil
         }

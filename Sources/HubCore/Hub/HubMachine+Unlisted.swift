@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // A child that a call wakes begins as a speculative start, which only its owner knows. An entity then stays unlisted
-// for as long as it simply runs there. Anything else lists it first, so that moves, failures and operations need no
-// second way.
+// for as long as it simply runs there. Anything but a sleep lists it first, so that moves, failures and operations
+// need no second way.
 
 /// What the machine keeps for children that are not listed.
 struct Listing: Equatable, Sendable {
     var follows = Follows()
+    var dozers = Dozers()
     /// The operations that wait until a speculative start is decided, or a stop is over.
     var parked: [Slot: [OperationRequest]] = [:]
     /// Shares may be on their way, or owed.
@@ -32,6 +33,19 @@ extension HubMachine {
             && !hub.registry.hasForeignCopy(slot) && !needsListingForOlder(slot, kind)
             && hub.shares.mayKeep(hub.registry.hash(of: slot)) { !hub.candidates.lacks(kind, $0) }
         if !mayStay { hub.registry.list(slot, at: hub.now, into: &hub.step.actions) }
+    }
+
+    /// Whether a sweep may skip an unlisted child: it dozes, or simply goes on running here.
+    mutating func needsNoLook(_ slot: Slot) -> Bool {
+        guard hub.registry.exposure(of: slot) == .unlisted, let child = hosting.children[slot] else { return false }
+        if child.mayDoze || askToDoze(slot) { return true }
+        guard child.phase == .active, !child.isSuspended, !hub.isHalted, hub.traps.isEmpty,
+            !hub.decided.isWatched(slot),
+            hub.stops.isEmpty || hub.stops[hub.registry.id(of: slot)] == nil
+        else { return false }
+        listIfNeeded(slot)
+        var owner: NodeName??
+        return !hub.registry.isListed(slot) && hosting.isAtRest(slot, &owner, &hub)
     }
 
     /// Whether a speculative start cannot take the place of what the registry has. Peers must hear what follows a stop.
@@ -150,7 +164,7 @@ extension HubMachine {
             if hasSettled || hasGivenUp { listing.follows.tellAll() }
             return true
         }
-        guard sweep.left == 0, !hub.registry.hasDirty else { return false }
+        guard sweep.left == 0, listing.dozers.unanswered == 0, !hub.registry.hasDirty else { return false }
         for (news, peer) in hub.shares.tell(slice: hub.registry.ownSliceNumber) {
             hub.registry.tellDirectly(peer, at: hub.now)
             hub.step.send(.share(news), to: peer)

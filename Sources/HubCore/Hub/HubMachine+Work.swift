@@ -19,11 +19,11 @@ extension HubMachine {
             // Most queues are empty, and an inline check is cheaper than a call.
             if isBorn, hub.registry.hasDirty, lookAtChanged() { isIdle = false }
             if hub.intake.count > 0, takeMessage() { isIdle = false }
-            if requests.runnable.count > 0, requests.runOperation(queuedStarts: hosting.startQueue.count, &hub) {
+            if requests.runnable.count > 0, requests.runOperation(queuedStarts: hosting.starts.count, &hub) {
                 isIdle = false
             }
             if requests.unseen.count > 0, requests.seeAnswers(&hub) { isIdle = false }
-            if hosting.startQueue.count > 0, hosting.startMore(&hub) { isIdle = false }
+            if hosting.starts.count > 0, hosting.startMore(&hub) { isIdle = false }
             if hosting.moveQueue.count > 0, moveMore() { isIdle = false }
             if hosting.waitingOffers.count > 0, takeMore() { isIdle = false }
             if hub.stops.hasQueued, advanceQueuedStop() { isIdle = false }
@@ -199,6 +199,7 @@ extension HubMachine {
             case .undeclared: findUndeclared()
             case .stranding: strandingDue()
             case .share: shareDue()
+            case .dozers: dozersDue()
             case .follows: followsDue()
             case .lacking(let repeats): hub.announceLacking(repeats)
             }

@@ -65,7 +65,7 @@ package struct HubMachine: Machine, Equatable {
     ) {
         id = hub
         self.hub = HubContext(node: node, incarnation: incarnation, seed: seed, settings: settings, clock: clock)
-        hosting = Hosting(parallelMoves: settings.parallelMoves)
+        hosting = Hosting(parallelStarts: settings.parallelStarts, parallelMoves: settings.parallelMoves)
         saving = SavingWatch(node: node, returnsAfter: Limits.wellBeforeReturn * settings.distance)
         fitness = settings.fitness.map { FitnessWatch(node: node, run: seed, $0) }
     }
@@ -164,6 +164,7 @@ package struct HubMachine: Machine, Equatable {
         case .turnsCounted(let instance, let turns): hosting.counted(instance, turns, &hub)
         case .instanceEnded(let instance, let reason): hosting.ended(instance, reason, &hub)
         case .instanceSlept(let instance): hosting.ended(instance, .normal, sleeps: true, &hub)
+        case .instancesDozed(let instances, let busy): dozed(instances, busy: busy)
         case .instanceFenced(let instance, let isEmpty): hosting.fenced(instance, isEmpty: isEmpty, &hub)
         case .instanceOutranked(let instance, let epoch): hosting.outranked(instance, by: epoch, &hub)
         case .instanceOutdated(let instance):

@@ -23,6 +23,7 @@ package struct InstanceEnd: Sendable {
         /// `nil` if its record never acted.
         package let record: (isStopped: Bool, sends: Sends)?
         package var sleeps = false
+        package var hasDozed = false
     }
 
     package var reason: Reason
@@ -34,6 +35,8 @@ package struct InstanceEnd: Sendable {
     /// Running turns get the shutdown time before they are cancelled.
     var isGentle = false
     var isLastStateCopied = false
+    /// The store has its state, and its successor may run already, so it writes nothing more.
+    var hasDozed = false
     /// `nil` unless the instance saves its stop.
     var stop: SavedStop?
 
@@ -54,7 +57,9 @@ package struct InstanceEnd: Sendable {
 
     /// Whether a successor needs the last state from the copies. One that may have caused a failure is not copied.
     func copiesLastState(_ facts: InstanceFacts, isStopAsked: Bool) -> Bool {
-        guard facts.copies != .none, refusal == .notHere || savesState || leavesState, !isFailure else { return false }
+        guard facts.copies != .none, !hasDozed, refusal == .notHere || savesState || leavesState, !isFailure else {
+            return false
+        }
         // The stop is not recorded yet, so replies that wait still need their save.
         return !isStopAsked || facts.copies == .synchronous || facts.hasRecord
     }
@@ -77,7 +82,7 @@ package struct InstanceEnd: Sendable {
         return Remains(
             state: isDiscarded ? .stopped : .other, releasesReplies: isSafe || isLastStateCopied,
             record: isHidden || facts.isPassive ? nil : (isStopped, sends),
-            sleeps: reason == .idle && isKept)
+            sleeps: reason == .idle && isKept, hasDozed: hasDozed)
     }
 }
 

@@ -134,6 +134,8 @@ package struct InstanceState: Sendable {
     /// `false` once its hub has no more use for a report, as after a failed start.
     private var reportsEnd = true
     private var isReportingStart = false
+    /// Its gate is closed for good, and the next event ends it. A call that arrives is such an event.
+    package private(set) var isDozing = false
 
     package init(_ order: StartOrder, isConcurrent: Bool = false) {
         gate = Gate(epoch: order.epoch, concurrent: isConcurrent, held: true)
@@ -165,9 +167,20 @@ package struct InstanceState: Sendable {
         return (gate.finish(turn, reply: reply), takes)
     }
 
+    /// Begins to doze, unless anything has happened since its owner found it idle and saved.
+    ///
+    /// - Parameter turns: the turns that it had finished then.
+    package mutating func doze(after turns: UInt64) -> Bool {
+        guard phase == .serving, !isPaused, isQuiet, gate.isOpen, !gate.isRetired, !isStopAsked, gate.version == turns
+        else { return false }
+        isDozing = gate.seal()
+        return isDozing
+    }
+
     package mutating func handle(_ event: InstanceEvent, _ facts: InstanceFacts, at now: Instant) -> [InstanceEffect] {
         var (step, timer) = (Step(facts: facts, now: now), nextTick)
         if case .timePassed = event { timer = Instant(nanoseconds: .min) }  // It is used up.
+        if exchange(&isDozing, with: false) { begin(InstanceEnd(reason: .idle, exit: .normal, hasDozed: true), &step) }
         apply(event, &step)
         while !pauses.isEmpty, proceed(&step) {}
         if pauses.isEmpty { pauses = [] }  // An idle instance keeps no storage.

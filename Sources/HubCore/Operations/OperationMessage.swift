@@ -31,6 +31,9 @@ package struct OperationRequest: Equatable, Sendable {
     package var isDeclared = false
     /// The asker has not looked for stored specifications. The owner answers `unknown` where that is needed after all.
     package var isSpeculative = false
+    /// Set if only calls wait for the children: the time that they have left, and how urgent they are.
+    package var callersWait: Duration?
+    package var urgency = Urgency.new
     /// See ``StopOptions/leavesKeys``.
     package var leavesKeys = false
     /// The turns that wait for the operation. A stopped process that runs one of them ends after that turn.
@@ -48,6 +51,10 @@ package struct OperationRequest: Equatable, Sendable {
         self.remaining = remaining
         self.lacking = []
         self.work = work
+    }
+
+    func demand(at now: Instant) -> Demand? {
+        callersWait.map { Demand(urgency, since: now, until: now.advanced(by: $0)) }
     }
 
     package enum Work: Equatable, Sendable {

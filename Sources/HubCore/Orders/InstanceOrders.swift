@@ -26,6 +26,8 @@ package struct StartOrder: Equatable, Sendable {
     package var role = Role.active
     /// Set if the child is as a caller describes it. Its start fails if another specification is stored.
     package var speculation: Speculation?
+    /// Set if only calls wait for the instance. It is made once its node admits it.
+    package var demand: Demand?
 
     package enum Speculation: Equatable, Sendable {
         case exact

@@ -98,3 +98,14 @@ package struct KeyDigests: Equatable, Sendable {
         self.horizon = max(self.horizon, horizon)
     }
 }
+
+extension Once {
+    /// The least urgency of such a call.
+    package var urgency: Urgency {
+        switch self {
+        case .key, .cursor: .new
+        case .send, .forget: .background
+        case .activity: .begun
+        }
+    }
+}

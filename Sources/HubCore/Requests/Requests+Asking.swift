@@ -136,6 +136,10 @@ extension Requests {
                 remaining: hub.now.duration(to: operation.deadline), work: work(of: operation, chunk, places, &hub))
             request.isDeclared = operation.work.isDeclared
             request.isSpeculative = operation.work.isSpeculative
+            if case .start(_, let options) = operation.work, let demand = options.demand {
+                request.callersWait = max(.zero, hub.now.duration(to: demand.deadline))
+                request.urgency = demand.urgency(at: hub.now)
+            }
             request.chain = operation.chain
             if case .stop(_, _, let leavesKeys) = operation.work { request.leavesKeys = leavesKeys }
             operation.noteAsked(owner, for: places, of: chunk, at: hub.now)

@@ -74,5 +74,10 @@ struct Slab<Value: Sendable>: Sendable {
         for place in boxes.indices where !boxes[place].content.isEmpty { body(&boxes[place].value) }
     }
 
+    /// The keys of values that are lent are included.
+    func selectKeys(where isTrue: (Value) -> Bool) -> [UInt64] {
+        places.compactMap { !boxes[$1].content.isEmpty && !isTrue(boxes[$1].value) ? nil : $0 }
+    }
+
     func allSatisfy(_ isTrue: (Value) -> Bool) -> Bool { boxes.allSatisfy { $0.content.isEmpty || isTrue($0.value) } }
 }

@@ -261,6 +261,8 @@ package enum Limits {
     package static let memoryLook: Duration = .milliseconds(100)
     /// How many entities sleep early at a time: few after saves were late, and otherwise many.
     package static let earlySleeps = 16...2_000
+    /// How long the order in which they sleep is used.
+    package static let sleepOrder: Duration = .seconds(2)
     /// How often a hub says that memory is short.
     package static let memoryWarning: Duration = .seconds(600)
     /// How long a search for a child waits for the last members once a majority has answered, and before it asks again.
@@ -297,6 +299,12 @@ package enum Limits {
     /// By how much a write must outlast two such requests to be slow, and how many slow processes are remembered.
     package static let slowWrite: Duration = .milliseconds(250)
     package static let slowProcesses = 10_000
+    /// How many processes of one slow batch may be taken for its cause.
+    package static let blamedProcesses = 4
+    /// By how much a write to a shared store must outlast two quick ones before the next begins beside it.
+    package static let lateWrite: Duration = .milliseconds(50)
+    /// A larger record is written to a shared store apart from the small ones.
+    package static let largeRecordBytes = 512 << 10
     /// How many ids of awake processes a listing sorts at a time, and for how long its next page may use them.
     package static let listedAhead = (ids: 64_000, time: Duration.seconds(10))
     /// How long a node waits for a shared store before it looks for members that know what runs.
@@ -397,6 +405,8 @@ package enum Limits {
     /// The growing pool adds a thread after standing still for this long, up to this many beyond the cores.
     package static let poolGrowth: Duration = .milliseconds(50)
     package static let sparePoolThreads = 256
+    /// The threads that blocked cancellation handlers may hold. Further cancellations wait for one of them.
+    package static let cancellingThreads = 64
 
     // Operations.
     /// How many times a start or stop is forwarded by nodes that see another owner.

@@ -54,6 +54,8 @@ package struct WakeRequest: Sendable {
     package var isDeclaring = false
     package var hasHubEnded = false
     package var isShortOfMemory = false
+    /// `nil` if the child is wanted in any case.
+    package var demand: Demand?
 
     package init(
         _ child: ChildID, origin: Child?, calledAt: Instant, _ facts: RoutingFacts, _ settings: DurabilitySettings
@@ -119,14 +121,14 @@ extension WakeMachine {
         // Making a reference to an entity checks nothing.
         do { try origin?.id.validate() } catch { return .invalidID(error) }
         if request.isShortOfMemory, request.costsMemory { return .shortOfMemory }
-        switch failure(of: child, hasOrigin: origin != nil, calledAt: request.calledAt) {
+        switch failure(of: child, hasOrigin: origin != nil, calledAt: request.calledAt, demand: request.demand) {
         case .unknown?: return .unknown
         case .unsure(let doubt)?: return .unsure(doubt)
         case .fault(let fault)?: return .failed(fault)
         case nil: break
         }
-        if let origin, request.maySpeculate { return .wakes(.speculative(origin)) }
-        return .wakes(.called(child, origin: origin))
+        if let origin, request.maySpeculate { return .wakes(.speculative(origin, demand: request.demand)) }
+        return .wakes(.called(child, origin: origin, demand: request.demand))
     }
 }
 
@@ -137,10 +139,20 @@ extension WakeEvent {
     package init(_ outcome: ChildOutcome, of child: ChildID, in number: UInt64, fault: () -> Fault?) {
         if let route = outcome.unlistedRoute {
             self = .located(number, child, route)
+        } else if outcome.refusedWake != nil, let fault = fault() {
+            self = .refused(number, child, fault)
         } else {
             // A speculative start that was turned down, or a child that has stopped again, is started by the calls that
             // still wait.
             self = .started(number, child, outcome.isFailure && outcome != .failed(.unknown) ? fault() : nil)
         }
+    }
+}
+
+extension ChildOutcome {
+    /// The owner that has no time for a wake, and why.
+    package var refusedWake: (owner: NodeName, bottleneck: Bottleneck)? {
+        guard case .failed(.startFailed(let fault, let owner)) = self else { return nil }
+        return fault.bottleneck.map { (owner, $0) }
     }
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package enum WakeEvent<Fault: Sendable>: Sendable {
-    /// - Parameter origin: how to start the child if it is not asleep.
-    case called(ChildID, origin: Child?)
+    /// `origin` says how to start the child if it is not asleep. Without a demand, it is wanted in any case.
+    case called(ChildID, origin: Child?, demand: Demand? = nil)
     /// Like `called`, but the owner searches for the state, and nobody before it.
-    case speculative(Child)
+    case speculative(Child, demand: Demand? = nil)
+    /// A timer or an operation needs a sleeper that it has looked up. ``WakeEffect/woken(_:_:)`` names the ticket.
+    case needed(Child, sleptUnder: Epoch, mayStayUnlisted: Bool, ticket: UInt64)
     /// The copy is `nil` if the stores have none.
     case lookedUp(ChildID, FoundCopy?)
     case lookupFailed(ChildID, Fault)
@@ -14,6 +16,8 @@ package enum WakeEvent<Fault: Sendable>: Sendable {
     case started(UInt64, ChildID, Fault?)
     /// Like `started`, for a child that only its host lists.
     case located(UInt64, ChildID, Route)
+    /// Like `started`, for a wake that its owner has no time for.
+    case refused(UInt64, ChildID, Fault)
     case membersChanged(Set<NodeName>)
     /// A host has named a later activation than a call expected.
     case redirected(ChildID, Route)
@@ -27,6 +31,8 @@ package enum WakeEffect<Fault: Sendable>: Sendable {
     case start(UInt64, [Child], StartOptions)
     /// The child's calls may look for it again. Follows every `called`.
     case ended(ChildID, Fault?)
+    /// Follows every `needed`.
+    case woken(UInt64, Fault?)
     /// All waiting calls must look for their children again.
     case routesLost
 }
@@ -64,12 +70,28 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case failed(Fault, hadOrigin: Bool, until: Instant)
     }
 
+    /// A refusal answers the calls that the owner was asked for. Any other call asks again.
+    private struct RefusedWake: Sendable {
+        let fault: Fault
+        let demand: Demand
+        let at: Instant
+    }
+
+    private struct Need: Sendable {
+        var tickets: [UInt64]
+        var sleptUnder: Epoch
+    }
+
     /// Reads the table that the hub's machine publishes.
     private let isListed: @Sendable (ChildID) -> Bool
     private var wakes: [ChildID: Wake] = [:]
     /// What the last search for each child found, and when. That says nothing to a call that began later.
     private var misses: [ChildID: (failure: Failure, at: Instant, until: Instant)] = [:]
     private var unlooked: [ChildID] = []
+    /// For each wake that only calls wait for. Once the owner is asked, it is what the owner knows.
+    private var demands: [ChildID: Demand] = [:]
+    private var refusals: [ChildID: RefusedWake] = [:]
+    private var needs: [ChildID: Need] = [:]
     private var speculates: [Child] = []
     private var routes = RecentRoutes()
     private var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
@@ -102,7 +124,10 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     }
 
     /// A failure stands for a while, but a caller with an origin may follow an attempt that had none.
-    package func failure(of child: ChildID, hasOrigin: Bool, calledAt: Instant) -> Failure? {
+    package func failure(of child: ChildID, hasOrigin: Bool, calledAt: Instant, demand: Demand? = nil) -> Failure? {
+        if let demand, let refusal = refusals[child], calledAt <= refusal.at, refusal.demand.covers(demand) {
+            return .fault(refusal.fault)
+        }
         if !hasOrigin, let miss = misses[child], calledAt <= miss.at { return miss.failure }
         guard case .failed(let fault, let hadOrigin, _)? = wakes[child], hadOrigin || !hasOrigin else { return nil }
         return .fault(fault)
@@ -120,8 +145,16 @@ package struct WakeMachine<Fault: Sendable>: Machine {
 
     package mutating func handle(_ event: WakeEvent<Fault>, at now: Instant, into effects: inout [WakeEffect<Fault>]) {
         switch event {
-        case .called(let child, let origin): called(child, origin, &effects)
-        case .speculative(let origin): speculative(origin, at: now, &effects)
+        case .called(let child, let origin, let demand):
+            note(demand, for: child)
+            called(child, origin, &effects)
+        case .speculative(let origin, let demand):
+            note(demand, for: origin.id)
+            speculative(origin, at: now, &effects)
+        case .needed(let child, let epoch, let mayStayUnlisted, let ticket):
+            needs[child.id] = Need(tickets: (needs[child.id]?.tickets ?? []) + [ticket], sleptUnder: epoch)
+            start(sleeper: child, isSpeculative: mayStayUnlisted)
+        case .refused(let number, let child, let fault): refused(child, as: number, fault, at: now, &effects)
         case .located(let number, let child, let route):
             // A plain start ends so if its child has slept meanwhile, and a speculative start has woken it.
             if case .starting(number, _)? = wakes[child] { end(child, nil, at: now, &effects) }
@@ -154,9 +187,60 @@ package struct WakeMachine<Fault: Sendable>: Machine {
                 if case .refuted(let until)? = wakes[child], until <= now { wakes[child] = nil }
                 if case .resting(let until)? = wakes[child], until <= now { end(child, nil, at: now, &effects) }
                 if let miss = misses[child], miss.until <= now { misses[child] = nil }
+                if let refusal = refusals[child], refusal.at.duration(to: now) >= Limits.wakingPause {
+                    refusals[child] = nil
+                }
             }
         }
         if hasWork, !expectsMore, round.left.isEmpty || roundEnd <= now { beginRound(at: now, &effects) }
+    }
+
+    private mutating func note(_ demand: Demand?, for child: ChildID) {
+        switch wakes[child] {
+        case .lookingUp, .searching, .starting(0, _), .speculating(0, _):
+            demands[child] = Demand.joined(demands[child], demand)
+        case .speculating(_, let origin) where demands[child]?.isRefusable == true && demand?.isRefusable != true:
+            // The owner must hear that this wake may no longer wait behind a crowd.
+            demands[child] = Demand.joined(demands[child], demand)
+            wakes[child] = .speculating(0, origin)
+            round.left.remove(child)
+            speculates.append(origin)
+        case .refuted, nil: demands[child] = demand
+        case .starting, .speculating, .resting, .failed: break
+        }
+    }
+
+    /// It takes the place of a wake for calls, which the owner might refuse or leave unlisted.
+    private mutating func start(sleeper child: Child, isSpeculative: Bool) {
+        let isForCalls = demands.removeValue(forKey: child.id) != nil
+        switch wakes[child.id] {
+        case .starting(let number, _) where number == 0 || !isForCalls: return
+        case .speculating(0, _): speculates.removeAll { $0.id == child.id }
+        case .lookingUp: unlooked.removeAll { $0 == child.id }
+        default: break
+        }
+        if isSpeculative {
+            wakes[child.id] = .speculating(0, child)
+            speculates.append(child)
+        } else {
+            wakes[child.id] = .starting(0, hadOrigin: false)
+            unstarted.append((child, needs[child.id]?.sleptUnder))
+        }
+    }
+
+    private mutating func refused(
+        _ child: ChildID, as number: UInt64, _ fault: Fault, at now: Instant, _ effects: inout [WakeEffect<Fault>]
+    ) {
+        switch wakes[child] {
+        case .starting(number, _)?, .speculating(number, _)?: break
+        default: return
+        }
+        // The owner may have refused another node's wake, which this one has joined too late to change that.
+        if let demand = demands[child], demand.isRefusable || demand.deadline <= now {
+            refusals[child] = RefusedWake(fault: fault, demand: demand, at: now)
+            failures.add(child, at: now.advanced(by: Limits.wakingPause))
+        }
+        end(child, nil, at: now, &effects)
     }
 
     private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [WakeEffect<Fault>]) {
@@ -186,8 +270,12 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     ) {
         switch wakes[child] {
         case .starting(number, _)?: end(child, fault, at: now, &effects)
-        case .speculating(number, _)?:
+        case .speculating(number, let origin)?:
             routes[child] = nil
+            if needs[child] != nil, fault == nil, !isListed(child) {
+                round.left.remove(child)
+                return start(sleeper: origin, isSpeculative: false)
+            }
             end(child, fault, at: now, &effects)
             if fault != nil || isListed(child) { return }
             let until = now.advanced(by: Limits.wakingPause)
@@ -239,7 +327,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             sleepers[child.id] = epoch
         }
         if !unlisted.isEmpty { effects.append(.lookUp(unlisted)) }
-        if !found.isEmpty { effects.append(.start(number, found.map(\.child), Self.options(sleepers: sleepers))) }
+        ask(for: found.map(\.child), Self.options(sleepers: sleepers), &effects)
     }
 
     private mutating func askOwners(at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
@@ -253,14 +341,36 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             wakes[origin.id] = .speculating(round.number, origin)
             round.left.insert(origin.id)
             asked.append(origin)
+            options.sleepers[origin.id] = needs[origin.id]?.sleptUnder
         }
-        if !asked.isEmpty { effects.append(.start(round.number, asked, options)) }
+        ask(for: asked, options, &effects)
+    }
+
+    /// The children of one start share their demand, so those that may be refused have a start of their own.
+    private func ask(for children: [Child], _ options: StartOptions, _ effects: inout [WakeEffect<Fault>]) {
+        var groups: [(children: [Child], demand: Demand?)] = []
+        for child in children {
+            let demand = demands[child.id]
+            guard let place = groups.firstIndex(where: { $0.demand?.isRefusable == demand?.isRefusable }) else {
+                groups.append(([child], demand))
+                continue
+            }
+            groups[place].children.append(child)
+            groups[place].demand = Demand.joined(groups[place].demand, demand)
+        }
+        for group in groups {
+            var options = options
+            options.demand = group.demand
+            effects.append(.start(round.number, group.children, options))
+        }
     }
 
     private mutating func end(
         _ child: ChildID, _ fault: Fault?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
     ) {
         round.left.remove(child)
+        demands[child] = nil
+        for ticket in needs.removeValue(forKey: child)?.tickets ?? [] { effects.append(.woken(ticket, fault)) }
         let hadOrigin =
             switch wakes.removeValue(forKey: child) {
             case .lookingUp(let origin, _): origin != nil

@@ -15,7 +15,10 @@ package struct RunResult: Sendable {
     /// The command that reproduces this run.
     package var replay: String {
         let profile =
-            (plan.conditions.hubs.hasActivities ? .activities : plan.profile).map { " --profile \($0.rawValue)" } ?? ""
+            (plan.conditions.hubs.hasActivities
+            ? .activities : plan.conditions.hubs.hasRushes ? .overload : plan.profile).map {
+                " --profile \($0.rawValue)"
+            } ?? ""
         let hubs =
             plan.conditions.hubs.hubs == 0 ? " --without-hubs" : plan.conditions.hubs.hasGossip ? " --gossip" : ""
         return "phub-sim --seed \(plan.seed) --nodes \(plan.nodes) --seconds \(plan.duration / .seconds(1))\(profile)"

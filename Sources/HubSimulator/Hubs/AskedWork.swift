@@ -29,8 +29,6 @@ struct AskedWork {
     var isFleeting: Set<ChildID> = []
     /// The number that the `WakeMachine` has for this start.
     var wake: UInt64?
-    /// The sleeper whose timer is due, which is started plainly if the owner turns the speculative start down.
-    var due: Child?
 
     /// Whether this start accepts an existing child.
     var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
@@ -225,8 +223,6 @@ extension HostedHub {
             if answer.outcome != .failed(.leaving), answer.outcome != .failed(.overloaded) { work.isRefused = false }
             if let wake = work.wake {
                 wakeInbox.append(WakeEvent(answer.outcome, of: answer.child, in: wake) { "not started" })
-            } else if let due = work.due, answer.outcome == .failed(.unknown), case .start(let options) = work.sort {
-                wake([due], WakeMachine<String>.options(sleepers: options.sleepers), as: nil)
             }
             checkRead(answer, work)
             checkUnread(answer, work)

@@ -31,6 +31,8 @@ struct OngoingCall {
     var doesExist = false
     /// Whether the members have said that it does not exist.
     var isStranger = false
+    /// Set when it is routed.
+    var demand: Demand?
 }
 
 /// An attempt that awaits its answer.
@@ -95,6 +97,7 @@ extension HostedHub {
             child: child, number: number, deadline: deadline, isPatient: time >= Limits.callDeadline,
             earlierTurns: turnTime(of: child), mayStart: mayStart, madeAt: isReady ? world.now : nil)
         later(.wakes(key), after: Time(now.duration(to: deadline)))
+        if calls[key].map(isPaused) == true { return end(key, .failed(.notExecuted)) }
         guard open[child] != nil else { return goOut(key) }
         let stream = resident.mint()
         sendings[stream] = CallSending(key: key)
@@ -112,6 +115,8 @@ extension HostedHub {
         let process = UInt(truncatingIfNeeded: SlotTable.hash(call.child.rawValue))
         calls[key]?.oldestOpen = openRequests.open(request.sequence, to: process)
         calls[key]?.opened = request.sequence
+        let urgency = call.purpose.map { $0.once(call.number)?.urgency ?? .begun } ?? .new
+        calls[key]?.demand = Demand(urgency, since: now, until: call.deadline)
         calls[key]?.machine = OutgoingCall(
             request: request, deadline: call.deadline, isIdempotent: call.purpose != nil,
             seen: routes[call.child]?.route?.epoch ?? .none)
@@ -127,7 +132,7 @@ extension HostedHub {
         calls[key]?.missedAt = missed.calledAt
         if let known = wakes?.routing(for: missed, routingFacts) { return known }
         if recentRoute(of: call.child) != nil { world.marks.reach(.record(.staleRoute)) }
-        switch askToWake(call.child, mayStart: call.mayStart, calledAt: missed.calledAt) {
+        switch askToWake(call.child, mayStart: call.mayStart, calledAt: missed.calledAt, demand: call.demand) {
         case .wakes, .waits: return .noHost
         case .unknown:
             if call.doesExist { complain(.lookup, "\(call.child) has answered, and is said not to exist") }
@@ -253,6 +258,7 @@ extension HostedHub {
         world.note(call: call.number, self, "to \(call.child), \(request), goes to \(node): \(mode)")
         let stream = resident.mint()
         for (old, sending) in sendings where sending.key == key { sendings[old] = nil }
+        let urgency = call.demand?.urgency(at: now) ?? .begun
         var sending = CallSending(key: key, number: number, hint: mode.hint)
         if node == name {
             if open[call.child] == nil { return ask(key) { $0.refused(.notHere, sending: number, at: now) } }
@@ -260,7 +266,9 @@ extension HostedHub {
             let waiter = CallWaiter(
                 number: call.number, request: request, stream: stream, peer: name, link: 0, oldestOpen: call.oldestOpen,
                 once: call.purpose?.once(call.number))
-            arrive(HeldCall(hub: id, child: call.child, waiter: waiter, mode: mode, deadline: call.deadline))
+            arrive(
+                HeldCall(
+                    hub: id, child: call.child, waiter: waiter, mode: mode, deadline: call.deadline, urgency: urgency))
             return .none
         }
         guard let link = resident.connection(to: node) else { return ask(key) { $0.notSent(.noLink, sending: number) } }
@@ -269,6 +277,7 @@ extension HostedHub {
         var envelope = CallEnvelope(to: call.child, of: id, method: 0, request: request, mode: mode)
         envelope.remainingNanoseconds = now.duration(to: call.deadline).wholeNanoseconds
         envelope.oldestOpen = call.oldestOpen
+        envelope.urgency = urgency
         envelope.once = call.purpose?.once(call.number)
         var payload = ByteWriter(capacity: 8)
         payload.u64(UInt64(call.number))
@@ -312,6 +321,7 @@ extension HostedHub {
             }
             tell(sending.key) { $0.refused(refusal, sending: sending.number, at: now) }
         case .hub(let failure):
+            noteRefusal(failure, of: call, by: peer ?? name)
             if call.machine == nil { return end(sending.key, .failed(failure.outcome)) }
             tell(sending.key) { $0.failed(failure.outcome, epoch: error.epoch, sending: sending.number, at: now) }
         case .thrown, .described: complain(.wire, "an error that no simulated process throws")

@@ -32,8 +32,10 @@ extension HostedHub {
     func checkAlone(_ order: StartOrder) {
         guard world.isSmooth, !order.isHidden else { return }
         for other in world.hubs(of: id) where other !== self {
-            guard let book = other.open[order.child.id].flatMap({ other.instances[$0] })?.book else { continue }
-            if !book.isStopping { complain(.afresh, "\(order.child.id) wakes, and \(other.name) runs it") }
+            guard let instance = other.open[order.child.id].flatMap({ other.instances[$0] }) else { continue }
+            if !instance.book.isStopping, !instance.life.isDozing {
+                complain(.afresh, "\(order.child.id) wakes, and \(other.name) runs it")
+            }
         }
     }
 

@@ -69,7 +69,19 @@ extension HostedHub {
         guard behaviour.canRun(on: seat) else {
             return later(.instance(number, .startFailed(.unknownKind)), after: 20_000)
         }
-        guard order.recovers, hasCopies, behaviour.handsOver else { return initialize(number) }
+        guard let demand = order.demand else { return recover(number, order) }
+        admit(demand, in: .wakes) { hub, refusal in
+            guard hub.instances[number] != nil else { return }
+            if let refusal {
+                hub.post(.startFailed(StartFault(refusal)), to: number)
+            } else {
+                hub.recover(number, order)
+            }
+        }
+    }
+
+    private func recover(_ number: UInt64, _ order: StartOrder) {
+        guard order.recovers, hasCopies, Behaviour(order.child.kind).handsOver else { return initialize(number) }
         ask(.recovery(number, nil)) { .recoveryAsked($0, StartingState(order).activating(order.child)) }
     }
 

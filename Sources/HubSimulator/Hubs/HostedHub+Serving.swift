@@ -12,6 +12,9 @@ struct HeldCall {
     var waiter: CallWaiter
     let mode: CallMode
     let deadline: Instant
+    var urgency = Urgency.new
+
+    func demand(at now: Instant) -> Demand { Demand(urgency.ofAttempt(mode), since: now, until: deadline) }
 }
 
 extension ErrorEnvelope.Failure {
@@ -21,8 +24,8 @@ extension ErrorEnvelope.Failure {
 }
 
 extension HostedHub {
-    /// Handles a remote call, or a local call whose process has moved here.
-    func arrive(_ call: HeldCall) {
+    /// Takes an admitted call to its gate.
+    func enter(_ call: HeldCall) {
         if resident.isHolding { return resident.hold(call) }
         guard let number = open[call.child] else {
             return answer(call.waiter, .refusal(whereabouts(of: call.child)))
@@ -47,6 +50,7 @@ extension HostedHub {
         }
         instances[number]?.waiters[turn] = call.waiter
         errands.add(.expires(number, turn, call.waiter.request), at: call.deadline.nanoseconds)
+        if instances[number]?.life.isDozing == true { post(.idled, to: number) }
     }
 
     private func admit(_ turn: TurnID, _ call: HeldCall, _ number: UInt64) -> Admission? {
@@ -57,10 +61,10 @@ extension HostedHub {
             case .wait?, nil: break
             }
             return instances[number]?.gate.arrive(
-                turn, from: .local(hint: .none), chain: [], deadline: call.deadline, at: now)
+                turn, from: .local(hint: .none), chain: [], demand: call.demand(at: now), at: now)
         }
         return instances[number]?.gate.arrive(
-            turn, from: .wire(request, call.mode), chain: [], deadline: call.deadline, at: now)
+            turn, from: .wire(request, call.mode), chain: [], demand: call.demand(at: now), at: now)
     }
 
     /// The refusal for a process that is not on this node.
@@ -85,7 +89,7 @@ extension HostedHub {
         if let child = instances[number]?.id.child {
             world.calls.turnTimes[HubChild(hub: id, child: child), default: 0] += time
         }
-        later(.turnEnds(number, turn, waiter), after: time)
+        later(.turnEnds(number, turn, waiter), after: time + poolWait)
     }
 
     func endTurn(_ number: UInt64, _ turn: TurnID, _ caller: CallWaiter) {
@@ -124,6 +128,7 @@ extension HostedHub {
             later(.forgets(number, request), after: Time(Limits.windowTime))
         }
         instances[number]?.flow?.changed = version
+        instances[number]?.usedAt = world.now
         if instances[number]?.flow != nil, !takes { tell(.changed(number, version)) }
         turnEnded(number, commit)
         for waiter in instances[number]?.take([turn] + (ended?.answered ?? [])) ?? [] {

@@ -21,6 +21,26 @@ extension HostedHub {
         errands.add(.idles(number), at: idleness.next.nanoseconds)
     }
 
+    func doze(_ asked: [InstanceID]) {
+        let dozing = asked.filter { places[$0].map(doze) == true }
+        post(.instancesDozed(dozing, busy: asked.filter { !dozing.contains($0) }))
+    }
+
+    private func doze(_ number: UInt64) -> Bool {
+        guard let instance = instances[number], let flow = instance.flow, flow.idleness != nil,
+            !instance.id.child.isSystem
+        else { return false }
+        let isIdle = Idleness.mayDoze(
+            quiet: .nanoseconds(world.now - max(instance.usedAt, instance.openSince)),
+            isBusy: !flow.answers.isEmpty || instance.record?.writer.agenda.maySleep(isStored: true, at: wall) == false,
+            isSaved: durability?.isSaved(number, changed: flow.changed) == true)
+        guard isIdle, instances[number]?.life.doze(after: instance.gate.version) == true else { return false }
+        instances[number]?.book.hasDozed = true
+        world.desiredEntries.slept(instance.id.child, on: self)
+        world.marks.reach(.record(.doze))
+        return true
+    }
+
     var routingFacts: RoutingFacts {
         RoutingFacts(isInformed: isInformed, isPartitioned: isPartitioned, hasUnlisted: hasUnlisted)
     }
@@ -37,8 +57,10 @@ extension HostedHub {
     }
 
     @discardableResult
-    func askToWake(_ child: ChildID, mayStart: Bool, calledAt: Instant) -> WakeAdmission<String> {
-        let request = request(toWake: child, origin: mayStart ? origin(of: child) : nil, calledAt: calledAt)
+    func askToWake(_ child: ChildID, mayStart: Bool, calledAt: Instant, demand: Demand? = nil) -> WakeAdmission<String>
+    {
+        var request = request(toWake: child, origin: mayStart ? origin(of: child) : nil, calledAt: calledAt)
+        request.demand = demand
         let admission = wakes?.admit(request) ?? .hubEnded
         if case .wakes(let event) = admission { wakeInbox.append(event) }
         return admission
@@ -103,6 +125,7 @@ extension HostedHub {
                 change(feedOf: child) { [now] in $0.readStoreAgain(at: now) }
             }
         case .ended(let child, _): routeChanged(of: child)
+        case .woken: break
         }
     }
 
@@ -113,11 +136,9 @@ extension HostedHub {
         wakeInbox.append(.searched(child, since: since, result))
     }
 
-    /// - Parameter number: the machine's; `nil` if it has not asked.
-    func wake(_ children: [Child], _ options: StartOptions, as number: UInt64?) {
+    private func wake(_ children: [Child], _ options: StartOptions, as number: UInt64) {
         if isLeaving { return }
         start(children, options)
         operations[lastOperation]?.wake = number
-        if number == nil, options.isSpeculative { operations[lastOperation]?.due = children.first }
     }
 }

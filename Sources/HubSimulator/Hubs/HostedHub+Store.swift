@@ -143,7 +143,16 @@ extension HostedHub {
         defer { beginWriting() }
         let limit = storePlan.queue.probe(in: lane) == nil ? Limits.storeAnswer : Limits.storeProbe
         guard let batch = storePlan.take(in: lane, at: wall) else { return }
-        let (time, succeeds) = storeTime(within: limit)
+        var (time, succeeds) = storeTime(within: limit)
+        // A busy database keeps some statements waiting for a lock.
+        if world.isRushed, storeChance.below(20) == 0 { time += storeChance.within(0...(.milliseconds(600))) }
+        if copying.store == .shared, case let late = Time(storePlan.lateAfter), late < time {
+            let isLate = Errand.resumes { hub in
+                hub.storePlan.isLate(lane)
+                hub.beginWriting()
+            }
+            later(isLate, after: late)
+        }
         let isKept = succeeds || storeChance.below(4) == 0
         later(.writes(batch, lane, isKept: isKept, isAcknowledged: succeeds), after: time)
     }
@@ -156,7 +165,7 @@ extension HostedHub {
             if case .piece = write.key { world.marks.reach(.record(.piece)) }
         }
         if world.plan.conditions.hubs.hasRecords { checkStored(after: batch) }
-        if isAcknowledged, lane == .main, copying.storeReadsInWrites { readAlong(batch, into: &answers) }
+        if isAcknowledged, lane != .side, copying.storeReadsInWrites { readAlong(batch, into: &answers) }
         let outcome =
             isAcknowledged
             ? storePlan.written(in: lane, took: .zero) { answers[$0] ?? .done }

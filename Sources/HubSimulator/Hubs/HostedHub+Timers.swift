@@ -80,9 +80,8 @@ extension HostedHub {
         guard verdict == .wake else { return }
         world.marks.reach(.record(.wokenByTimer))
         guard let newest, let child = newest.child else { return }
-        var options = WakeMachine<String>.options(sleepers: [child.id: newest.epoch])
-        options.isSpeculative =
+        let mayStayUnlisted =
             mayBeUnlisted(child.id) && request(toWake: child.id, origin: child, calledAt: now).maySpeculate
-        wake([child], options, as: nil)
+        wakeInbox.append(.needed(child, sleptUnder: newest.epoch, mayStayUnlisted: mayStayUnlisted, ticket: 0))
     }
 }

@@ -34,11 +34,22 @@ extension HostedHub {
 
     /// - Parameter overdue: for how long the node has been paused, while requests piled up in its sockets.
     func callEntities(overdue: Duration) {
+        if world.isRushed, !resident.isLeaving { return rush() }
         guard !resident.isLeaving, calls.count < 64 else { return }
         probe()
         // Users who were turned away try a node that starts.
         let isCrowd = overdue > .seconds(1) || (servesSince == nil && world.now > LivenessBook.startUp)
         for _ in 0..<(isCrowd ? 12 : 1) { callEntity() }
+    }
+
+    /// Its users do not wait for each other's answers.
+    private func rush() {
+        nextCalls = now.advanced(by: .nanoseconds(callChance.within(0...SimulatedPool.rushedWork * 2 / 3)))
+        switch callChance.below(10) {
+        case 0: callEntity()
+        case 1: read(ChildID("b\(seat)-\(resident.mint())"))
+        default: read(ChildID("b\(callChance.below(60))"))
+        }
     }
 
     /// After a fault, the nodes between them read every entity, and each a few new ones.

@@ -61,6 +61,7 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var calls: [UInt64: OngoingCall] = [:]
     @exclusivity(unchecked) var sendings: [UInt64: CallSending] = [:]
     @exclusivity(unchecked) var openRequests = OpenRequests()
+    @exclusivity(unchecked) var pool = SimulatedPool()
     @exclusivity(unchecked) var nextCalls: Instant?
     /// The end of the last fault after which it has called every entity.
     @exclusivity(unchecked) var probedAfter: Time = 0
@@ -253,9 +254,10 @@ extension HostedHub {
         case .send(let message, let peer): send(message, to: peer)
         case .startInstances(let orders): for order in orders { make(order) }
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .stopInstances, .renewInstances,
-            .suspendInstances, .resumeInstances:
+            .suspendInstances, .resumeInstances, .sleepInstances:
             break
         case .countTurns(let instances): for instance in instances { count(instance) }
+        case .dozeInstances(let instances): doze(instances)
         case .publish(let rows): publish(rows)
         case .answer(let operation, let answers): answered(operation.number, answers)
         case .finished(let operation, let isRolledBack): finished(operation.number, isRolledBack: isRolledBack)

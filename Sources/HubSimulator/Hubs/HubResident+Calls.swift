@@ -74,7 +74,9 @@ extension HubResident {
             oldestOpen: envelope.oldestOpen, once: envelope.once)
         let deadline = now.advanced(by: .nanoseconds(envelope.remainingNanoseconds))
         hub.arrive(
-            HeldCall(hub: hub.id, child: envelope.child, waiter: waiter, mode: envelope.mode, deadline: deadline))
+            HeldCall(
+                hub: hub.id, child: envelope.child, waiter: waiter, mode: envelope.mode, deadline: deadline,
+                urgency: envelope.urgency))
     }
 
     private func cancel(_ stream: UInt64, from peer: NodeName) {
@@ -120,6 +122,6 @@ extension HubResident {
         if held.isEmpty { return }
         let arrived = held
         held = []
-        for call in arrived { self[call.hub]?.arrive(call) }
+        for call in arrived { self[call.hub]?.enter(call) }
     }
 }

@@ -57,6 +57,7 @@ final class HubWorld {
     /// The calls that do not change their process's state.
     @exclusivity(unchecked) var idleCalls: [Int: IdleCall] = [:]
     @exclusivity(unchecked) var outages: [Outage] = []
+    @exclusivity(unchecked) var rushEnd: Time = 0
     @exclusivity(unchecked) var authority = SimulatedAuthority()
     /// The arguments with which each child has answered, where calls start it speculatively.
     @exclusivity(unchecked) var arguments: [HubChild: (bytes: [UInt8], since: Time)] = [:]

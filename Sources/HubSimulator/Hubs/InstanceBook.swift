@@ -10,6 +10,8 @@ struct InstanceBook {
     private var (isBodyRunning, isHandedOver, isLastStateTaken, isPostponed) = (false, false, false, false)
     /// Whether a move has sealed it.
     private(set) var isSealed = false
+    /// It has said that it runs no further turn.
+    var hasDozed = false
     private(set) var timer: Instant?
     private(set) var faults: [String] = []
 
@@ -37,6 +39,9 @@ struct InstanceBook {
         for effect in effects { check(effect, life) }
         expect(!life.gate.isOpen || (phase == .serving && !life.isPaused), "calls start only while it serves")
         expect(!isHandedOver || (!life.gate.isOpen && life.gate.runningCount == 0), "no turn follows a handover")
+        expect(
+            !hasDozed || (phase >= .ending && life.gate.runningCount == 0 && !isLastStateTaken),
+            "no turn or save follows a doze")
         expect(phase < .ending || life.gate.waitingCount == 0, "an end answers every queued call")
         expect(phase < .ending || (timer != nil) == (phase == .ending), "an end has a time limit, and leaves no timer")
     }

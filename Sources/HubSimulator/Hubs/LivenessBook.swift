@@ -69,7 +69,7 @@ struct LivenessBook {
             guard let takeover, span > takeover, planned.time >= calmFrom, leaving.isEmpty else { break }
             (ownOutageEnd, faultsEnd, calmFrom) = (planned.end, planned.time + takeover, planned.time + takeover)
             return
-        case .outage, .delay: break
+        case .outage, .delay, .rush: break
         default: if !isOrderly { contactFrom = max(contactFrom, planned.lasts) }
         }
         if !isOrderly { extend(to: planned.lasts) }

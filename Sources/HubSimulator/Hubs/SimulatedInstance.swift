@@ -27,11 +27,15 @@ struct SimulatedInstance {
     var record: SimulatedRecord?
     /// It is an entity in which no snapshot has found a change, so that a store can go without it.
     var isUntouched = false
+    var awaitsFirstCall: Bool
+    /// When its last turn ended.
+    var usedAt: Time = 0
 
     init(_ order: StartOrder, record: SimulatedRecord? = nil) {
         self.record = record
         id = order.instance
         self.order = order
+        awaitsFirstCall = order.demand != nil
         behaviour = Behaviour(order.child.kind)
         (life, start) = (InstanceState(order), StartingState(order))
     }

@@ -94,5 +94,7 @@ package enum RecordMark: UInt8, CaseIterable, Sendable {
     // Only in worlds with entities.
     case unlistedAnswer, unlistedAtRest, staleRoute, wrongSpeculation, rightSpeculation
     // Only in the recommended setup.
-    case blankState, undoneCall, expiry, readInWrite, outage, lostLease, takenChild, endedFeed, steppedAside
+    case blankState, undoneCall, expiry, readInWrite, outage, lostLease, takenChild, endedFeed, steppedAside, doze
+    // Only in worlds that are overloaded.
+    case waitForAdmission, refusedCall, pausedCall
 }

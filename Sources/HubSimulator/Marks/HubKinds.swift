@@ -41,7 +41,7 @@ extension HubEvent {
         case .stateTaken: .stateTaken
         case .turnsCounted: .turnsCounted
         case .instanceEnded, .traps: .instanceEnded
-        case .instanceSlept: .instanceSlept
+        case .instanceSlept, .instancesDozed: .instanceSlept
         case .instanceOutranked: .instanceOutranked
         case .instanceOutdated: .instanceOutdated
         case .instanceFenced: .instanceFenced
@@ -67,7 +67,7 @@ extension HubEffect {
         case .sealInstances: .sealInstances
         case .unsealInstances: .unsealInstances
         case .countTurns: .countTurns
-        case .stopInstances: .stopInstances
+        case .stopInstances, .dozeInstances, .sleepInstances: .stopInstances
         case .renewInstances: .renewInstances
         case .suspendInstances: .suspendInstances
         case .resumeInstances: .resumeInstances
@@ -91,7 +91,7 @@ extension HubEffect {
         case .tell(let note): if let kind = note.kind { marks.reach(.hubNote(kind)) }
         case .startInstances, .openInstances, .handOver, .sealInstances, .unsealInstances, .countTurns, .renewInstances,
             .suspendInstances, .resumeInstances, .publish, .answer, .finished, .ask, .place, .drained, .continueWork,
-            .record:
+            .record, .dozeInstances, .sleepInstances:
             break
         }
     }
@@ -178,7 +178,7 @@ extension HubNote {
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
         case .loadSeen, .undeclared: nil
         case .traps: nil  // No simulated process traps.
-        case .saving, .fitness, .sharesUnanswered, .erased, .signalled: nil
+        case .saving, .fitness, .sharesUnanswered, .wakeRefused, .erased, .signalled: nil
         case .childMoved: .childMoved
         case .moveFailed: .moveFailed
         case .moveDeferred: nil

@@ -114,7 +114,11 @@ extension Mark: CaseIterable {
     package static let entityCases: [Mark] = RecordMark.allCases.drop { $0 != .unlistedAnswer }
         .prefix { $0 != .blankState }.map(Mark.record)
     /// Those that the profile `recommended` must reach.
-    package static let recommendedCases: [Mark] = RecordMark.allCases.drop { $0 != .blankState }.map(Mark.record)
+    package static let recommendedCases: [Mark] = RecordMark.allCases.drop { $0 != .blankState }.prefix {
+        $0 != .waitForAdmission
+    }.map(Mark.record)
+    /// Those that only the profile `overload` reaches.
+    package static let overloadCases: [Mark] = RecordMark.allCases.drop { $0 != .waitForAdmission }.map(Mark.record)
 
     /// The marks that only worlds with stores and forks reach.
     package static let stateCases: [Mark] =
@@ -124,7 +128,7 @@ extension Mark: CaseIterable {
 
     private static let hubCases: [Mark] =
         HubEvent.Kind.allCases.map(Mark.hubEvent).filter { !stateCases.contains($0) } + stateCases + recordCases
-        + stopCases + entityCases + recommendedCases
+        + stopCases + entityCases + recommendedCases + overloadCases
         + HubEffect.Kind.allCases.map(Mark.hubEffect)
         + HubMessage.Kind.allCases.map(Mark.hubMessage)
         + HubNote.Kind.allCases.map(Mark.hubNote)

@@ -30,6 +30,8 @@ package enum Fault: Hashable, Sendable {
     case delay(by: Time, for: Time)
     /// The shared database is away for one node, or for all. Requests fail at once, or hang until it is back.
     case outage(Int?, hangs: Bool, for: Time)
+    /// Calls take much processor time, and users make several times as many as the nodes can serve.
+    case rush(for: Time)
     /// The wall clock of a node is moved.
     case jump(Int, byMilliseconds: Int64)
     case drain(Int)

@@ -43,6 +43,7 @@ package struct HubConditions: Hashable, Sendable {
     package var idle: Duration?
     /// Whether some calls perform an activity.
     package var hasActivities = false
+    package var hasRushes = false
     /// Whether the steady kinds are entities.
     package var hasEntities = false
     /// The expiry of the entities that have one.

@@ -25,8 +25,10 @@ package struct PlanMaker {
 
     /// - Parameter profile: `nil` lets the seed draw its own mixture, and its own limits.
     package static func plan(seed: UInt64, nodes: Int, duration: Time, profile: Profile? = nil) -> Plan {
-        let base = profile != .activities ? profile : seed.isMultiple(of: 2) ? .stops : .recommended
+        var base = profile == .overload ? .recommended : profile
+        if profile == .activities { base = seed.isMultiple(of: 2) ? .stops : .recommended }
         var maker = PlanMaker(seed: seed, nodes: nodes, duration: duration, profile: base)
+        maker.plan.conditions.hubs.hasRushes = profile == .overload
         maker.draw()
         maker.plan.conditions.hubs.hasActivities = profile == .activities
         return maker.plan
@@ -63,7 +65,7 @@ package struct PlanMaker {
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
-            case .overlaps, .recommended, .activities: []
+            case .overlaps, .recommended, .activities, .overload: []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
@@ -464,7 +466,8 @@ extension Planned {
             .cut(_, _, _, let span), .split(_, let span), .reject(_, _, let span), .empty(_, let span):
             time + (span ?? 0)
         case .twin: time + Plan.twinTime
-        case .lose(_, let span), .double(_, let span), .delay(_, let span), .outage(_, _, let span): time + span
+        case .lose(_, let span), .double(_, let span), .delay(_, let span), .outage(_, _, let span), .rush(let span):
+            time + span
         default: time
         }
     }

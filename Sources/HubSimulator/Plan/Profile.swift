@@ -49,6 +49,8 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     case recommended
     /// As `recommended` for odd seeds and as `stops` for even ones, with activities that are slow, fail and are cancelled.
     case activities
+    /// As `recommended`, and each episode begins with a rush of several times the calls that the nodes can serve.
+    case overload
 
     /// Whether its children have synchronous copies, and recover between their troubles.
     var keepsState: Bool {

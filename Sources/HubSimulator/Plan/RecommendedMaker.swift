@@ -39,18 +39,23 @@ struct RecommendedMaker {
 
     static func faults(of plan: Plan, _ chance: SeededGenerator) -> [Planned] {
         var maker = RecommendedMaker(nodes: plan.nodes, chance: chance)
-        maker.draw(until: plan.duration, isOrderly: plan.conditions.hubs.isOrderly)
+        maker.draw(
+            until: plan.duration, isOrderly: plan.conditions.hubs.isOrderly, hasRushes: plan.conditions.hubs.hasRushes)
         return maker.faults.sorted { $0.time < $1.time }
     }
 
-    private mutating func draw(until end: Time, isOrderly: Bool) {
+    private mutating func draw(until end: Time, isOrderly: Bool, hasRushes: Bool) {
         var time = span(5_000...7_000)
         while time < end {
             var seats = Array(0..<nodes)
             chance.shuffle(&seats)
+            if hasRushes {
+                add(time, .rush(for: span(5_000...10_000)))
+                time += span(0...5_000)
+            }
             let isDeploy = isOrderly || chance.below(5) == 0
             if isDeploy { deploy(seats, from: time, until: end) } else { strike(seats, from: time) }
-            time = (faults.map(\.end).max() ?? time) + span(isDeploy ? 2_000...4_000 : 12_000...14_000)
+            time = (faults.map(\.end).max() ?? time) + span(isDeploy && !hasRushes ? 2_000...4_000 : 12_000...14_000)
         }
     }
 

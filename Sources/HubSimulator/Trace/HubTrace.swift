@@ -44,7 +44,7 @@ extension TraceBytes {
             varint(id.number)
             text(child.rawValue)
             traced(deadline)
-        case .instancesStarted(let instances), .instancesMade(let instances):
+        case .instancesStarted(let instances), .instancesMade(let instances), .instancesDozed(let instances, _):
             for instance in instances { traced(instance) }
         case .followed(let child, _): text(child.rawValue)
         case .instanceWaits(let instance), .speculationConfirmed(let instance), .instanceLetGo(let instance),
@@ -117,7 +117,8 @@ extension TraceBytes {
                 varint(order.state.version)
             }
         case .sealInstances(let orders): for order in orders { traced(order.instance) }
-        case .unsealInstances(let instances), .countTurns(let instances), .suspendInstances(let instances),
+        case .unsealInstances(let instances), .countTurns(let instances), .dozeInstances(let instances),
+            .sleepInstances(let instances), .suspendInstances(let instances),
             .resumeInstances(let instances):
             for instance in instances { traced(instance) }
         case .publish(let rows): for row in rows { traced(row) }

@@ -40,6 +40,7 @@ extension World {
         case .start(let seat): start(seat)
         case .outage(let seat, let hangs, let span):
             hubs?.outages.append(Outage(seat: seat, hangs: hangs, times: now..<now + span))
+        case .rush(let span): hubs?.rushEnd = now + span
         case .lose, .double, .delay: worsen(fault)
         case .drain, .empty, .leave, .find, .startHub, .stopHub, .twin: order(fault)
         }
@@ -216,6 +217,7 @@ extension World {
         }
         weather = Weather()
         hubs?.outages = []
+        hubs?.rushEnd = 0
         troubledUntil = now
         judge.healed(at: now)
         // Slow processes still finish their current work.
@@ -306,7 +308,7 @@ extension Fault {
         switch self {
         case .vanish, .pause, .slow, .cut, .split, .reject, .sever, .lose, .double, .delay: true
         case .crash, .copyDisk, .resume, .heal, .healAll, .jump, .start, .drain, .empty, .leave, .find, .startHub,
-            .stopHub, .twin, .outage:
+            .stopHub, .twin, .outage, .rush:
             false
         }
     }

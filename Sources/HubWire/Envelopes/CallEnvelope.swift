@@ -18,6 +18,11 @@ package struct CallEnvelope: Equatable, Sendable {
     package var flags: UInt8
     /// The call is addressed to the passive replica on the receiving node.
     package static var forCopy: UInt8 { 1 }
+    /// Three bits of the flags. Earlier releases leave them empty, so the other fields count too.
+    package var urgency: Urgency {
+        get { max(Urgency(rawValue: flags >> 1 & 7) ?? .new, chain.isEmpty ? once?.urgency ?? .new : .begun) }
+        set { flags = flags & ~14 | newValue.rawValue << 1 }
+    }
     /// The caller's tracing context, if any. Nodes without tracing support skip it.
     package var trace: [UInt8] = []
     private static var traceField: UInt64 { 2 }

@@ -23,6 +23,7 @@ extension OperationMessage {
                 if case .start(let items, _) = request.work { writer.idleTimes(of: items.map(\.child)) }
                 request.encodeSleepers(into: &writer)
                 if request.leavesKeys { writer.extensionField(Self.leavesKeysField, [1]) }
+                request.encodeCallers(into: &writer)
             case .answered(let operation, let chunk, let items):
                 writer.u8(2)
                 writer.request(operation)
@@ -54,6 +55,7 @@ extension OperationMessage {
             try request.decodeIdleTimes(from: &fields)
             try request.decodeSleepers(from: &fields)
             request.leavesKeys = try fields.extensionField(Self.leavesKeysField) != nil
+            try request.decodeCallers(from: &fields)
             self = .asked(request)
         case 2:
             let operation = try fields.request()
@@ -64,6 +66,25 @@ extension OperationMessage {
         default: return nil
         }
         try fields.skipExtensionFields()
+    }
+}
+
+// The calls that wait for a wake are an extension field; an older deciding node starts the children in any case.
+extension OperationRequest {
+    private static var callersField: UInt64 { 23 }
+
+    fileprivate func encodeCallers(into writer: inout ByteWriter) {
+        guard let callersWait else { return }
+        var field = ByteWriter()
+        field.varint(UInt64(clamping: callersWait.wholeNanoseconds))
+        field.u8(urgency.rawValue)
+        writer.extensionField(Self.callersField, field.bytes)
+    }
+
+    fileprivate mutating func decodeCallers(from fields: inout ByteReader) throws(WireFault) {
+        guard var field = try fields.extensionField(Self.callersField) else { return }
+        callersWait = .nanoseconds(min(try field.varint(), UInt64(Limits.remainingTimeNanoseconds)))
+        urgency = Urgency(rawValue: try field.u8()) ?? .begun
     }
 }
 

@@ -52,7 +52,7 @@ package struct StorePlan: Sendable {
         var isChecking = false
     }
 
-    package private(set) var queue = StoreQueue()
+    package private(set) var queue: StoreQueue
     private let isShared: Bool
     /// The recently used children, and those before them.
     private var stored: [ChildID: Stored] = [:]
@@ -71,13 +71,20 @@ package struct StorePlan: Sendable {
     private var hasJustGoneBack = false
 
     /// - Parameter marks: for a shared store.
-    package init(isShared: Bool, marks: WriteMarks? = nil) { (self.isShared, self.marks) = (isShared, marks) }
+    package init(isShared: Bool, marks: WriteMarks? = nil) {
+        self.isShared = isShared
+        self.marks = marks
+        queue = StoreQueue(isShared: isShared)
+    }
 
     /// See ``StoreQueue/add(_:)``.
     package mutating func add(_ write: StoreWrite) { queue.add(write) }
 
     package mutating func laneToBegin() -> StoreLane? { queue.laneToBegin() }
 
+    package var backlog: (unsaved: Int, wait: Duration) { (queue.unsaved, queue.expectedWait) }
+    package var lateAfter: Duration { queue.lateAfter }
+    package mutating func isLate(_ lane: StoreLane) { queue.isLate(lane) }
     package mutating func unwritten(_ key: StoreKey) -> StoreWrite? { queue.unwritten(key) }
 
     package mutating func failed(_ why: String, in lane: StoreLane, hurries: Bool) -> StoreOutcome {

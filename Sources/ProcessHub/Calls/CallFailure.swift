@@ -8,7 +8,7 @@ extension HubError.Code {
         switch self {
         case .deadlineExceeded: "the deadline passed"
         case .unknownProcess: "the process does not exist"
-        case .overloaded: "the mailbox of the process, or the send queue to its node, is full"
+        case .overloaded: "too many calls wait in the mailbox of the process, or in the send queue to its node"
         case .processStopped: "the process was stopped"
         case .cancelled: "the caller was cancelled"
         case .tooLarge: "the call exceeds the frame size limit"
@@ -45,7 +45,7 @@ extension HubError {
         case .stale:
             self.init(.stale, "\(call): the activation was superseded", outcome: outcome)
         case .overloaded:
-            self.init(.overloaded, "\(call): the mailbox is full", outcome: outcome)
+            self.init(.overloaded, "\(call): too many calls wait in the mailbox", outcome: outcome)
         case .stopped:
             self.init(.processStopped, "\(call): the process was stopped", outcome: outcome)
         case .deadlinePassed:

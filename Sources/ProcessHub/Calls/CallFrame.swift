@@ -16,6 +16,7 @@ struct CallFrame: Sendable {
     /// Calls to this process go to one of its copies.
     var copyTarget: CopyTarget?
     var purpose: CallPurpose?
+    var leastUrgency = Urgency.new
 
     @TaskLocal static var current = CallFrame()
     /// For code that is inlined into its caller's module.
@@ -27,11 +28,19 @@ struct CallFrame: Sendable {
         self.scope = scope
     }
 
+    /// For a call of the library's own, which is part of work that has begun.
+    init(begunUntil limit: Instant) {
+        explicitLimit = limit
+        leastUrgency = .begun
+    }
+
     /// The enclosing turn; `nil` if the task has outlived it.
     var turn: TurnScope? {
         guard let scope, !scope.hasEnded else { return nil }
         return scope
     }
+
+    var urgency: Urgency { turn == nil ? leastUrgency : .begun }
 
     /// Whether the task started in the turn of a call, which may have ended.
     var beganInTurn: Bool { scope?.isCall == true }

@@ -72,7 +72,8 @@ final class CallSender: NodePart, Sendable {
             isIdempotent: method.isIdempotent || (once != nil && once != .cursor), seen: entry?.route?.epoch ?? .none)
         let call = RemoteCall(
             id, method, arguments, isCast ? .cast(.current) : .call(chain: chain), machine: machine,
-            oldestOpen: open.oldest, once: once)
+            oldestOpen: open.oldest, once: once,
+            demand: Demand(max(frame.urgency, once?.urgency ?? .new), since: now, until: machine.deadline))
         let known = node.map { Routing.route(Route(node: $0, epoch: .lowest)) }
         begin(call, known ?? routing(entry, for: call, machine), at: now)
         let ticket = caller.map { note(.remote(call), in: $0) }
@@ -133,7 +134,7 @@ final class CallSender: NodePart, Sendable {
                 return known == .unknownProcess ? absent(nil) : known
             }
             let id = missed.onlyForgets ? call.id : startable(call)
-            switch home?.wakeIfPossible(id, calledAt: missed.calledAt) ?? .unknown {
+            switch home?.wakeIfPossible(id, calledAt: missed.calledAt, demand: call.demand) ?? .unknown {
             case .underWay: return .noHost
             case .unknown: return absent(nil)
             case .unsure(let doubt): return absent(HubError(unsureOf: call.place, doubt))
@@ -255,7 +256,8 @@ extension CallSender {
     private func write(
         _ call: RemoteCall, _ mode: CallMode, _ stream: UInt64, to connection: PeerConnection
     ) -> SendResult {
-        let (request, remaining) = (call.request, Clock.elapsed().duration(to: call.deadline))
+        let now = Clock.elapsed()
+        let (request, remaining) = (call.request, now.duration(to: call.deadline))
         return connection.send(.calls) { writer, methods in
             let method = call.method
             let number =
@@ -270,6 +272,7 @@ extension CallSender {
             if call.id.hub.isOfCopies { envelope.flags = CallEnvelope.forCopy }
             envelope.remainingNanoseconds = remaining.wholeNanoseconds
             envelope.chain = call.chain
+            envelope.urgency = call.demand?.urgency(at: now) ?? .begun
             envelope.once = call.once
             envelope.oldestOpen = call.oldestOpen
             envelope.trace = call.trace.bytes
@@ -298,7 +301,8 @@ extension CallSender {
         }
         let order = CallOrder(
             request: call.request, mode: mode, chain: call.chain, deadline: call.deadline, arguments: call.arguments,
-            trace: call.trace, oldestOpen: call.oldestOpen, once: call.once)
+            trace: call.trace, oldestOpen: call.oldestOpen, once: call.once,
+            urgency: call.demand?.urgency(at: now) ?? .begun, arrival: now)
         let arrival = WireCall(
             origin: .loopback, stream: stream, wantsAnswer: !call.isCast, instance: instance, method: call.method,
             order: order, turn: mintTurn())
@@ -385,7 +389,10 @@ extension CallSender {
             let refusal = plausible(received)
             if case .redirect(let route) = refusal { raise(call.id, to: route) }
             perform(call.tell { $0.refused(refusal, sending: number, at: now) }, for: call)
-        case .failure(.hub(let failure), _):
+        case .failure(.hub(let failure), let payload):
+            if let bottleneck = payload.first.flatMap(Bottleneck.init), let demand = call.demand {
+                admissions.refused(demand, by: connection?.peer ?? name, for: bottleneck)
+            }
             let action = call.tell { $0.failed(failure.outcome, epoch: epoch, sending: number, at: now) }
             conclude(call, action, .failure(failure.error))
         case .failure(.thrown(let type), let payload):

@@ -47,7 +47,8 @@ final class CallServer: NodePart, Sendable {
         let order = CallOrder(
             request: envelope.request, mode: envelope.mode, chain: wantsAnswer ? envelope.chain : [],
             deadline: now.advanced(by: .nanoseconds(envelope.remainingNanoseconds)), arguments: arguments,
-            trace: CallTrace(bytes: envelope.trace), oldestOpen: envelope.oldestOpen, once: envelope.once)
+            trace: CallTrace(bytes: envelope.trace), oldestOpen: envelope.oldestOpen, once: envelope.once,
+            urgency: envelope.urgency, arrival: now)
         switch find(id, named) {
         case .success(let (instance, method)):
             let call = WireCall(
@@ -102,7 +103,7 @@ final class CallServer: NodePart, Sendable {
         return .redirect(route)
     }
 
-    /// Accepts a call, subject to the memory budget and the call pause.
+    /// Accepts a call, subject to the memory budget, the node's admission and the call pause.
     func arrive(_ call: WireCall, _ mode: CallMode, at now: Instant) {
         if let error = bans.refusal(by: call.instance) ?? charge(call) {
             call.waiveCharge()
@@ -111,11 +112,17 @@ final class CallServer: NodePart, Sendable {
             return answer(call, .error(error), .none)
         }
         guard call.instance.stateOnly == nil else { return refuse(call, .notHere, .none) }
-        guard pause.isOn else { return enter(call, mode, isTracked: false, at: now) }
+        if passes(call, mode, at: now) { goOn(call, mode, isTracked: false, at: now) }
+    }
+
+    func goOn(_ call: WireCall, _ mode: CallMode, isTracked: Bool, at now: Instant) {
+        guard pause.isOn else { return enter(call, mode, isTracked: isTracked, at: now) }
         switch pause.keep(call, mode) {
-        case .pass: enter(call, mode, isTracked: false, at: now)
-        case .kept: track(call)
-        case .full: refuse(call, .overloaded, .none)
+        case .pass: enter(call, mode, isTracked: isTracked, at: now)
+        case .kept: if !isTracked { track(call) }
+        case .full:
+            meters.count(.refusedCall)
+            refuse(call, .overloaded, .none)
         }
     }
 
@@ -123,7 +130,7 @@ final class CallServer: NodePart, Sendable {
     func enter(_ call: WireCall, _ mode: CallMode, isTracked: Bool, at now: Instant) {
         guard call.instance.isOwned else { return refuse(call, .partitioned, .none) }
         let (admission, epoch) = call.instance.arrive(
-            call.turn, from: .wire(call.request, mode), chain: call.chain, deadline: call.deadline, waiter: .wire(call),
+            call.turn, from: .wire(call.request, mode), chain: call.chain, demand: call.demand, waiter: .wire(call),
             at: now)
         switch admission {
         case .run:
@@ -140,13 +147,13 @@ final class CallServer: NodePart, Sendable {
             // The process is about to resume under a new epoch, here or elsewhere. Make the caller wait for that.
             refuse(call, .notHere, epoch)
         case .refuse(let refusal):
+            if refusal == .overloaded { admissions.watch.refused(by: call.instance.id) }
             // The read table decides whether the process will run again.
             refuse(call, refusal == .stopped ? .notHere : refusal, epoch)
         }
     }
 
     private func refuse(_ call: WireCall, _ refusal: Refusal, _ epoch: Epoch) {
-        if case .overloaded = refusal { meters.count(.refusedCall) }
         answer(call, .refusal(refusal), epoch)
     }
 
@@ -202,6 +209,9 @@ extension CallServer {
             if pause.isOn { await pause.untilServing() }
             guard call.instance.isOwned else { throw OwnershipLost() }
             if let refusal = bans.refusal(by: call.instance) { throw CallRefused(error: refusal) }
+            guard call.claimBeginning() else {
+                throw CallRefused(error: HubError(refused: .deadlinePassed, call.place, outcome: .notExecuted))
+            }
             hasRun = true
             answer = try await CallFrame.$current.withValue(CallFrame(in: scope)) {
                 guard let context = call.trace.context else { return try await self.result(of: call) }
@@ -305,8 +315,10 @@ extension CallServer {
     /// Handles a wire call's deadline. A queued call is withdrawn. A running call is cancelled, and its caller gets an
     /// error without waiting for the turn.
     func expire(_ call: WireCall) {
-        if pause.drop(call) { return refuse(call, .deadlinePassed, .none) }
+        if withdrawFromAdmission(call) || pause.drop(call) { return refuse(call, .deadlinePassed, .none) }
         let turn = withdraw(call.turn, call.request, of: call.instance, .deadlinePassed)
+        // Its task still waits for a thread.
+        if turn == call.turn, call.wantsAnswer, call.claimBeginning() { return refuse(call, .deadlinePassed, .none) }
         if turn != nil { overdue(call.place) }
         // Answer before cancelling, because the cancelled turn's error would be less specific.
         answer(
@@ -317,7 +329,7 @@ extension CallServer {
 
     /// The caller cancelled.
     func cancel(_ call: WireCall) {
-        if pause.drop(call) { return refuse(call, .cancelled, .none) }
+        if withdrawFromAdmission(call) || pause.drop(call) { return refuse(call, .cancelled, .none) }
         if let turn = withdraw(call.turn, call.request, of: call.instance, .cancelled) { call.instance.cancel(turn) }
     }
 
@@ -326,10 +338,10 @@ extension CallServer {
         for call in pause.drop(from: session) { refuse(call, .cancelled, .none) }
     }
 
-    /// Reports a turn that is running past its deadline. Always counted; logging is rate-limited.
+    /// Reports a turn that is running past its deadline. An overload has its own line in the log.
     func overdue(_ place: String) {
         meters.count(.overdueTurn)
-        guard overdueLog.admits(at: Clock.elapsed()) else { return }
+        guard !admissions.watch.isOverloaded, overdueLog.admits(at: Clock.elapsed()) else { return }
         logger.warning("a turn is overdue", metadata: ["call": "\(place)"])
     }
 }

@@ -33,9 +33,10 @@ extension CallServer {
         guard instance.stateOnly == nil else { return false }
         let turn = mintTurn()
         cast.arm(deadlines.add(.action { self.expire(cast, turn, of: instance) }, at: cast.deadline))
+        let now = Clock.elapsed()
         let (admission, _) = instance.arrive(
-            turn, from: .local(hint: .none), chain: [], deadline: cast.deadline, waiter: .cast(cast),
-            at: Clock.elapsed())
+            turn, from: .local(hint: .none), chain: [], demand: Demand(.begun, since: now, until: cast.deadline),
+            waiter: .cast(cast), at: now)
         switch admission {
         case .run: run(cast, turn: turn, in: instance)
         case .waiting: break

@@ -45,7 +45,8 @@ extension CallDriver {
     ) async throws -> [UInt8]? {
         if server.intercepts, !isIntercepted { return try await callIntercepted(id, method, passed, result) }
         let arguments = method.takesActors ? try passed.map { try References.replacingAny($0) } : passed
-        let frame = CallFrame.current
+        var frame = CallFrame.current
+        if admissions.hasPauses { try sender.checkPauses(for: id, method, frame) }
         if let purpose = frame.purpose, let bytes = try await sender.call(id, method, arguments, for: purpose, frame) {
             return bytes
         }
@@ -64,6 +65,9 @@ extension CallDriver {
                 try await server.run(LocalTurn(instance: instance, scope: scope), method, arguments, result)
                 if scope.id.givesWay { await Task.yield() }
                 return nil
+            }
+            if instance.needsAdmission(frame) {
+                try await server.untilAdmitted(&frame, to: instance, method)
             }
             if try await server.callHere(instance, method, arguments, result, frame) { return nil }
         }
@@ -169,7 +173,8 @@ extension CallServer {
         let now = Clock.elapsed()
         let deadline = limit ?? now.advanced(by: callDeadline)
         let ticket = outer.map { note(.queued(scope.id, instance, caller: $0.id), in: $0) }
-        let answer = await wait(for: scope.id, chain, of: instance, until: deadline, at: now)
+        let answer = await wait(
+            for: scope.id, chain, of: instance, Demand(frame.urgency, since: now, until: deadline), at: now)
         waits.remove(ticket)
         switch answer {
         case .run:
@@ -186,7 +191,7 @@ extension CallServer {
     }
 
     private func elsewhere(_ refusal: Refusal, _ instance: Instance) throws -> Entry {
-        if case .overloaded = refusal { meters.count(.refusedCall) }
+        if case .overloaded = refusal { admissions.watch.refused(by: instance.id) }
         switch refusal {
         case .redirect(let route):
             sender.raise(instance.id, to: route)
@@ -211,8 +216,9 @@ extension NodePart {
 
 extension CallServer {
     private func wait(
-        for turn: TurnID, _ chain: [TurnID], of instance: Instance, until deadline: Instant, at now: Instant
+        for turn: TurnID, _ chain: [TurnID], of instance: Instance, _ demand: Demand, at now: Instant
     ) async -> TurnAnswer {
+        let deadline = demand.deadline
         let timer = deadlines.add(.turn(turn, instance), at: deadline)
         defer { deadlines.cancel(timer) }
         // A task that is already cancelled still gets its turn, as on any actor. It does not wait for a move, which may
@@ -221,7 +227,7 @@ extension CallServer {
         return await withTaskCancellationHandler {
             await withUnsafeContinuation { continuation in
                 let (admission, _) = instance.arrive(
-                    turn, from: .local(hint: .none), chain: chain, deadline: deadline, waiter: .local(continuation),
+                    turn, from: .local(hint: .none), chain: chain, demand: demand, waiter: .local(continuation),
                     at: now)
                 switch admission {
                 case .run: continuation.resume(returning: .run)

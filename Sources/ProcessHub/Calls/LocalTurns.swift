@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import Synchronization
 
 // Runs admitted turns of local callers.
 
@@ -42,6 +43,10 @@ extension CallServer {
             .action {
                 let place = "\(turn.instance.id).\(method.name)"
                 if limit == nil { return self.overdue(place) }
+                if answer.claimBeginning() {
+                    answer.promise.fulfill(.failure(HubError(refused: .deadlinePassed, place, outcome: .notExecuted)))
+                    return
+                }
                 let late = HubError(.deadlineExceeded, "\(place): the turn did not end in time", outcome: .unknown)
                 guard answer.promise.fulfill(.failure(late)) else { return }
                 handle.cancel()
@@ -61,6 +66,7 @@ extension CallServer {
     ) -> Task<Void, Never> {
         Task {
             turn.scope.runsInCurrentTask()
+            guard answer.claimBeginning() else { return (try? leave(turn)) ?? () }
             var failure: (any Error)?
             let began = Clock.elapsed()
             do {
@@ -106,11 +112,15 @@ private final class BoundedAnswer: @unchecked Sendable {  // Only the turn uses 
     let place: ResultPlace
     private let form: any ResultForm
     private var isFilled = false
+    private let isDecided = Atomic(false)
 
     init(_ type: any Any.Type) {
         form = ResultForms.form(of: type) ?? NoResult()
         place = ResultPlace(form.allocate(), type)
     }
+
+    /// See ``WireCall/claimBeginning()``.
+    func claimBeginning() -> Bool { !isDecided.exchange(true, ordering: .relaxed) }
 
     /// Called after the turn has written its result.
     func noteValue() { isFilled = true }

@@ -17,6 +17,7 @@ final class NodeContext: Sendable {
     let bans = BanBoard()
     let clocks = ClockBoard()
     let waits = Waits()
+    let admissions: Admissions
     let waitingBytes: Budget
     /// The bytes of memory that the machine or container had at the node's last sample.
     let availableMemory: Atomic<UInt64>
@@ -41,6 +42,7 @@ final class NodeContext: Sendable {
         rawIncarnation = Atomic(incarnation.rawValue)
         observatory = Observatory(of: name)
         links = PeerLinks(logger, meters)
+        admissions = Admissions(OverloadWatch(logger, meters), deadlines)
         let memory = MachineMemory.available()
         availableMemory = Atomic(memory)
         waitingBytes = Budget(limit: MemoryLimits(available: memory).waitingBytes)
@@ -70,6 +72,7 @@ extension NodePart {
     var links: PeerLinks { context.links }
     var bans: BanBoard { context.bans }
     var waits: Waits { context.waits }
+    var admissions: Admissions { context.admissions }
     var waitingBytes: Budget { context.waitingBytes }
     var availableMemory: UInt64 { context.availableMemory.load(ordering: .relaxed) }
     var logger: Logger { context.logger }
@@ -146,7 +149,9 @@ protocol Home: AnyObject, Sendable {
     /// See ``WakeMachine/routing(for:_:)``.
     func routing(for call: MissedCall, in hub: HubID) -> Routing?
     /// Requests an on-demand start of a process that is not running. Waiting callers are notified when it has ended.
-    func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress
+    func wakeIfPossible(_ id: ProcessID, calledAt: Instant, demand: Demand?) -> WakeProgress
+    /// The member that would probably wake a process.
+    func likelyOwner(of id: ProcessID) -> NodeName?
     /// Where an unlisted process ran when this node last asked.
     func recentRoute(of id: ProcessID, calledAt: Instant) -> Route?
     func raiseRecentRoute(of id: ProcessID, to route: Route)

@@ -85,6 +85,8 @@ extension CallSender {
                 guard isOpen, !isOver, Clock.elapsed().advanced(by: pause) < end,
                     (try? await Task.sleep(for: pause)) != nil
                 else { throw error }
+                // A refusal would leave the outcome unknown.
+                frame.leastUrgency = max(frame.leastUrgency, .background)
                 (pause, isInDoubt) = (min(pause * 2, Limits.keyedCallPause.upperBound), true)
             }
         }
@@ -259,6 +261,9 @@ extension CallServer {
     func runTurn(
         in instance: Instance, of method: MethodPlan?, in task: TurnHandle, for time: Duration, _ body: () async -> Void
     ) async -> Bool {
+        if method != nil, case let now = Clock.elapsed() {
+            _ = await admissions.wait(Demand(.background, since: now, until: .distantFuture), in: .background, at: now)
+        }
         guard let turn = await ownTurn(in: instance, of: method) else { return false }
         let end = Clock.elapsed().advanced(by: time)
         let scope = TurnScope(turn, inside: nil, limit: end, of: instance.info, method)
@@ -281,7 +286,9 @@ extension CallServer {
             let turn = mintTurn()
             return instance.isOwned && instance.admitOwn(turn) ? turn : nil
         }
-        guard case .entered(let turn)? = try? await enter(instance, CallFrame(), method) else { return nil }
+        var frame = CallFrame()
+        frame.leastUrgency = .background
+        guard case .entered(let turn)? = try? await enter(instance, frame, method) else { return nil }
         return turn.scope.id
     }
 }

@@ -25,8 +25,7 @@ extension CallDriver {
     }
 
     func send(_ report: PresenceReport, to id: ProcessID, of kind: ProcessKind) async throws {
-        var frame = CallFrame()
-        frame.bound(at: Clock.elapsed().advanced(by: PresenceLimits.reportTime))
+        let frame = CallFrame(begunUntil: Clock.elapsed().advanced(by: PresenceLimits.reportTime))
         let method = sender.method(MethodName(PresenceReport.name), of: kind)
         _ = try await sender.callRemotely(id, method, try codec.encode([report]), frame)
     }

@@ -39,6 +39,8 @@ final class RemoteCall: Sendable {
     /// See ``CallEnvelope/oldestOpen``.
     let oldestOpen: UInt64
     let once: Once?
+    /// `nil` for a cast that is forwarded.
+    let demand: Demand?
     private let state: Mutex<State>
     /// At most one element. It has a lock of its own, because it is set while the machine is told.
     private let absences = Mutex<[HubError]>([])
@@ -51,8 +53,9 @@ final class RemoteCall: Sendable {
 
     init(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ sort: Sort, machine: OutgoingCall,
-        oldestOpen: UInt64 = 0, once: Once? = nil
+        oldestOpen: UInt64 = 0, once: Once? = nil, demand: Demand? = nil
     ) {
+        self.demand = demand
         self.once = once
         self.oldestOpen = oldestOpen
         self.id = id

@@ -10,60 +10,77 @@ extension Task {
     ///
     /// `cancel()` runs the task's cancellation handlers on the caller's thread. One that blocks would stop the node's
     /// timers, a connection or a hub.
-    func cancelElsewhere() { Cancellations.add { self.cancel() } }
+    func cancelElsewhere() { Cancellations.shared.add { self.cancel() } }
 }
 
-/// Cancels tasks in order, on a thread outside the concurrency pool. If a handler blocks it, another one takes over.
-private enum Cancellations {
+/// Cancels tasks in order, on a thread outside the concurrency pool. If a handler blocks it, another one takes over,
+/// up to a limit.
+final class Cancellations: Sendable {
     private struct State {
         var waiting = PiecedQueue<Callback<Void>>()
         var begun: UInt64 = 0
         var workers: UInt64 = 0
+        /// The workers that have not ended.
+        var threads = 0
         /// The one worker that may begin a cancellation.
         var worker: UInt64?
         var isWatched = false
 
-        mutating func nextWorker() -> UInt64 {
+        mutating func nextWorker(ofAtMost most: Int) -> UInt64? {
+            guard threads < most else { return nil }
+            threads += 1
             workers += 1
             worker = workers
             return workers
         }
     }
 
-    private static let state = Mutex(State())
+    static let shared = Cancellations(threads: Limits.cancellingThreads)
+    private let threads: Int
+    private let state = Mutex(State())
 
-    static func add(_ cancel: @escaping @Sendable () -> Void) {
+    init(threads: Int) { self.threads = threads }
+
+    func add(_ cancel: @escaping @Sendable () -> Void) {
         let (worker, begun) = state.withLock { state -> (UInt64?, UInt64?) in
             state.waiting.append(Callback { _ in cancel() })
             let wasWatched = exchange(&state.isWatched, with: true)
-            return (state.worker == nil ? state.nextWorker() : nil, wasWatched ? nil : state.begun)
+            return (state.worker == nil ? state.nextWorker(ofAtMost: threads) : nil, wasWatched ? nil : state.begun)
         }
         if let worker { start(worker) }
         if let begun { watch(since: begun) }
     }
 
-    private static func start(_ worker: UInt64) {
+    private func start(_ worker: UInt64) {
         // A serial queue gets a thread even while the pool has none to spare.
-        DispatchQueue(label: "ProcessHub.cancellations").async {
+        DispatchQueue(label: "ProcessHub.cancellations").async { [self] in
             while let cancel = take(for: worker) { cancel(()) }
         }
     }
 
-    private static func take(for worker: UInt64) -> Callback<Void>? {
+    private func take(for worker: UInt64) -> Callback<Void>? {
         state.withLock { state in
-            guard state.worker == worker else { return nil }
+            guard state.worker == worker else {
+                state.threads -= 1
+                return nil
+            }
             let next = state.waiting.popFirst()
-            if next == nil { state.worker = nil } else { state.begun += 1 }
+            if next == nil {
+                state.worker = nil
+                state.threads -= 1
+            } else {
+                state.begun += 1
+            }
             return next
         }
     }
 
-    private static func watch(since before: UInt64) {
-        LoopTimer.after(Limits.poolGrowth) {
+    private func watch(since before: UInt64) {
+        LoopTimer.after(Limits.poolGrowth) { [self] in
             let (worker, begun) = state.withLock { state -> (UInt64?, UInt64?) in
                 state.isWatched = state.waiting.count > 0
                 guard state.isWatched else { return (nil, nil) }
-                return (state.begun == before ? state.nextWorker() : nil, state.begun)
+                return (state.begun == before ? state.nextWorker(ofAtMost: threads) : nil, state.begun)
             }
             if let worker { start(worker) }
             if let begun { watch(since: begun) }

@@ -12,7 +12,7 @@ struct Meters: Sendable {
         case droppedCast = "dropped_casts"
         /// A turn went on after its caller's deadline.
         case overdueTurn = "overdue_turns"
-        /// A call was refused because a queue or the node's memory for waiting calls was full.
+        /// A call was refused because it would have waited too long, or found no room to wait.
         case refusedCall = "refused_calls"
         /// A call was failed because it closed a cycle of waiting calls.
         case brokenCycle = "broken_cycles"
@@ -89,6 +89,11 @@ struct Meters: Sendable {
     /// Whether this node hosts nothing for a hub, because its store or its clock is wrong.
     func unfit(_ isUnfit: Bool, for hub: String) {
         Gauge(label: "process_hub_unfit", dimensions: [("hub", hub)]).record(isUnfit ? 1 : 0)
+    }
+
+    /// Whether this node has lately refused calls because of a limit.
+    func overloaded(_ isOverloaded: Bool, by limit: String) {
+        Gauge(label: "process_hub_overloaded", dimensions: [("limit", limit)]).record(isOverloaded ? 1 : 0)
     }
 
     /// Returns a setter for the gauge of a hub's unsaved records.

@@ -82,7 +82,7 @@ final class Durability: Sendable {
             performer.target.withLock(\.self)?.perform(effect)
         }
         standbys = StandbyInstances(hub, settings, driver, instances, records, log)
-        idle = IdleWatch(driver, instances, hasStore: storage != nil)
+        idle = IdleWatch(driver, instances, settings)
         memory = MemoryWatch(settings, calls.context, idle, logger)
         performer.target.withLock { $0 = self }
         storage?.writer.bind { [driver, weak self] answers in
@@ -245,6 +245,8 @@ extension Durability: CopyKeeper {
         return StartFault(.overloaded, "\(calls.name) is short of memory")
     }
 
+    var storeWait: Duration { storage?.writer.expectedWait ?? .zero }
+
     func mayHaveState(_ kind: KindPlan) -> Bool {
         isInUse.load(ordering: .relaxed) && settings.kinds[kind.kind]?.hasState == true
     }
@@ -267,6 +269,7 @@ extension Durability: CopyKeeper {
         }
         let begun = BegunInstance(flow.id, activating, turns: turns, fenced: fenced)
         flow.expectsSnapshots.store(begun.expectsSnapshots(isSynchronous: flow.isSynchronous), ordering: .relaxed)
+        flow.noteUse()
         driver.postSoon(.began(begun))
         if let time = idleTime(of: flow.child, instance.kind) { idle.watch(instance, flow.id, time, turns: turns) }
     }
@@ -307,7 +310,9 @@ extension Durability: CopyKeeper {
     func ended(_ instance: Instance, _ remains: InstanceEnd.Remains) {
         guard let flow = instance.copies else { return }
         flow.end(remains.releasesReplies ? nil : .ended)
-        if remains.sleeps, instance.kind.entity != nil { idle.sleepEnded(isSaved: remains.releasesReplies) }
+        if remains.sleeps, instance.kind.entity != nil {
+            idle.sleepEnded(isSaved: remains.releasesReplies || remains.hasDozed)
+        }
         idle.forget(flow.id)
         if state.withLock({ $0.instances.removeValue(forKey: flow.id) }) != nil { post(.ended(flow.id, remains.state)) }
     }

@@ -10,13 +10,17 @@ final class IdleWatch: Sendable {
     private let driver: Driver<DurabilityMachine>
     private let instances: Instances
     private let hasStore: Bool
+    private let mayDoze: Bool
     private let watched = Mutex<[FlowID: (instance: Instance, idleness: Idleness)]>([:])
     /// The instances to look at, by the time of their sweep.
     private let sweeps = Mutex<[Instant: [FlowID]]>([:])
     private let window = Mutex(SleepWindow())
+    /// The entities to put to sleep while memory is short, the first one last.
+    private let order = Mutex((flows: [FlowID](), until: Instant.zero))
 
-    init(_ driver: Driver<DurabilityMachine>, _ instances: Instances, hasStore: Bool) {
-        self.hasStore = hasStore
+    init(_ driver: Driver<DurabilityMachine>, _ instances: Instances, _ settings: DurabilitySettings) {
+        hasStore = settings.store != .none
+        mayDoze = settings.store == .shared && !settings.hasReplicas
         self.driver = driver
         self.instances = instances
     }
@@ -55,16 +59,51 @@ final class IdleWatch: Sendable {
         return (earliest.map { HubClock.Instant(since1970: .nanoseconds($0.nanoseconds)) }, isAnyIdle)
     }
 
-    /// Puts the entities to sleep that have been idle longest.
+    /// Puts entities to sleep, by their ``Idleness/worth(turns:)``.
     func relieve(_ pressure: MemoryPressure) {
-        let awake = watched.withLock { all in
-            all.compactMap { $1.instance.kind.entity == nil ? nil : (since: $1.idleness.since.nanoseconds, flow: $0) }
+        var (flows, until) = order.withLock { exchange(&$0, with: ([], .zero)) }
+        if flows.isEmpty || until <= Clock.elapsed() {
+            flows = leastWorth()
+            until = Clock.elapsed().advanced(by: Limits.sleepOrder)
         }
-        var surplus = pressure.surplus(among: awake.count, window.withLock { $0 })
+        var surplus = pressure.surplus(among: watched.withLock { $0.count }, window.withLock { $0 })
+        var falling: [FlowID] = []
+        while surplus > 0, let flow = flows.popLast() {
+            guard look(at: flow, isUrgent: true)?.0 == .sleeps else { continue }
+            surplus -= 1
+            falling.append(flow)
+        }
         // Those that are still falling asleep come first and count, so a slow store is given no more.
-        for (_, flow) in awake.sorted(by: <) where surplus > 0 {
-            if look(at: flow, isUrgent: true)?.0 == .sleeps { surplus -= 1 }
-        }
+        order.withLock { $0 = (flows.isEmpty ? [] : flows + falling, until) }
+    }
+
+    private func leastWorth() -> [FlowID] {
+        let entities = watched.withLock { Array($0) }.filter { $0.value.instance.kind.entity != nil }
+        return entities.map { (flow: $0, worth: $1.idleness.worth(turns: $1.instance.readGate { $0.version })) }
+            .sorted { $0.worth > $1.worth }.map(\.flow)
+    }
+
+    /// Closes the gate of an instance that may fall asleep without a last save.
+    ///
+    /// - Returns: whether it dozes.
+    func doze(_ instance: Instance) -> Bool {
+        guard mayDoze, instance.kind.entity != nil, let flow = instance.copies,
+            let idleness = watched.withLock({ $0[flow.id]?.idleness })
+        else { return false }
+        let turns = instance.readGate { $0.version }
+        let isIdle = Idleness.mayDoze(
+            quiet: manualClock == nil ? flow.quiet : idleness.quiet(turns: turns, at: now),
+            isBusy: flow.hasWaiters || hasWork(instance),
+            isSaved: driver.look { $0.isSaved(flow.id, changed: flow.changed) })
+        return isIdle && instance.state.withLock { $0.life.doze(after: turns) }
+    }
+
+    /// Whether its record or its followers need it awake.
+    private func hasWork(_ instance: Instance) -> Bool {
+        if instance.info.entity?.presence?.isAttended == true { return true }
+        guard let record = instance.info.record else { return false }
+        let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
+        return !record.state.withLock { $0.agenda.maySleep(isStored: isStored, at: wall) }
     }
 
     private func look(at flow: FlowID, on time: Instant) {
@@ -85,13 +124,12 @@ final class IdleWatch: Sendable {
     private func look(at flow: FlowID, isUrgent: Bool = false) -> (Idleness.Finding, Idleness)? {
         guard case (let instance, var idleness)? = watched.withLock({ $0[flow] }) else { return nil }
         let (turns, isInTurn) = instance.readGate { ($0.version, $0.runningCount > 0) }
-        let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
-        let maySleep = instance.info.record?.state.withLock { $0.agenda.maySleep(isStored: isStored, at: wall) }
         let changed = instance.copies?.changed ?? 0
-        let isAttended = instance.info.entity?.presence?.isAttended == true
         let finding = idleness.look(
-            turns: turns, isBusy: isInTurn || maySleep == false || isAttended,
+            turns: turns, isBusy: isInTurn || hasWork(instance),
             isSaved: driver.look { $0.isSaved(flow, changed: changed) }, isUrgent: isUrgent, at: now)
+        // Many last saves at once would delay the calls of those that stay.
+        if finding == .sleeps, isUrgent { _ = doze(instance) }
         if finding == .sleeps { instance.post(.idled) } else { watched.withLock { $0[flow]?.idleness = idleness } }
         return (finding, idleness)
     }

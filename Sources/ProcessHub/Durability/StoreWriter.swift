@@ -75,6 +75,7 @@ final class StoreWriter: Sendable {
     private let faults = LogRate()
     private let wall: @Sendable () -> WallTime
     private let state: Mutex<State>
+    private let waitNanoseconds = Atomic<Int64>(0)
 
     /// - Parameter patience: the write timeout, which doubles each time it expires.
     init(
@@ -93,6 +94,9 @@ final class StoreWriter: Sendable {
         deadlines = calls.deadlines
         showUnsaved = meters.unsavedRecords(of: hub.rawValue)
     }
+
+    /// See ``StoreQueue/expectedWait``.
+    var expectedWait: Duration { .nanoseconds(waitNanoseconds.load(ordering: .relaxed)) }
 
     /// Sets the receiver of the answers to tickets.
     func bind(_ answer: @escaping @Sendable ([DurabilityEvent]) -> Void) { state.withLock { $0.answer = answer } }
@@ -116,7 +120,8 @@ final class StoreWriter: Sendable {
     /// Updates the gauge. Loops so that a racing thread cannot leave a stale count.
     private func show() {
         var shown: Int?
-        while case let count = state.withLock({ $0.queue.unsaved }), count != shown {
+        while case let (count, wait) = state.withLock({ $0.plan.backlog }), count != shown {
+            waitNanoseconds.store(wait.wholeNanoseconds, ordering: .relaxed)
             showUnsaved(count)
             shown = count
         }
@@ -226,6 +231,7 @@ final class StoreWriter: Sendable {
         let batch = state.withLock { state -> [StoreWrite]? in
             guard state.attempts[attempt.lane.rawValue] == attempt.number else { return nil }
             let batch = state.plan.take(in: attempt.lane, at: wall())
+            waitNanoseconds.store(state.plan.backlog.wait.wholeNanoseconds, ordering: .relaxed)
             (other, flushed) = (state.plan.laneToBegin(), state.takeWrittenFlushes())
             if batch == nil { state.attempts[attempt.lane.rawValue] += 1 }
             if !state.queue.isWriting { swap(&ends, &state.ends) }
@@ -238,11 +244,24 @@ final class StoreWriter: Sendable {
         return batch
     }
 
+    private func watchLateness(of attempt: Attempt) -> TimerID? {
+        guard store.isShared, attempt.lane != .side else { return nil }
+        let isLate: @Sendable () -> Void = {
+            self.state.withLock {
+                if $0.attempts[attempt.lane.rawValue] == attempt.number { $0.plan.isLate(attempt.lane) }
+            }
+            self.proceed()
+        }
+        return deadlines.add(.action(isLate), at: Clock.elapsed().advanced(by: state.withLock { $0.plan.lateAfter }))
+    }
+
     private func work(_ first: Attempt, patience: Duration, in task: TurnHandle) async {
         var (attempt, time) = (first, patience)
         let lane = first.lane
         while let batch = take(in: attempt) {
+            let lateness = watchLateness(of: attempt)
             let (began, result) = (ContinuousClock.now, await write(batch, in: lane))
+            if let lateness { deadlines.cancel(lateness) }
             guard state.withLock({ $0.end(attempt: attempt.number, in: lane) }) else { return }
             deadlines.cancel(attempt.timer)
             let end = ContinuousClock.now
@@ -251,7 +270,7 @@ final class StoreWriter: Sendable {
             case .success(let receipt):
                 outcome = written(batch, in: lane, took: end - began, receipt)
                 // In the side lane, the record that needs more time may come next.
-                if lane == .main, !attempt.isProbe { time = self.patience }
+                if lane != .side, !attempt.isProbe { time = self.patience }
             case .failure(let fault as OversizedRecords):
                 outcome = written(batch, in: lane, took: end - began, Receipt(refused: fault.refused), fault)
             case .failure(let error): outcome = failed("\(error)".capped(bytes: Limits.shownBytes), in: lane)
@@ -282,7 +301,7 @@ final class StoreWriter: Sendable {
     private func write(records batch: [StoreWrite], in lane: StoreLane) async throws -> Receipt {
         if batch.isEmpty { return Receipt() }
         // A suspect's batch may have failed for its read.
-        guard let store = readingStore, lane == .main else {
+        guard let store = readingStore, lane != .side else {
             return Receipt(refused: try await store.write(batch.map(record)))
         }
         let keys = batch.compactMap(\.nextRead).map { StoredRecord.Key($0, of: hub) }

@@ -88,7 +88,9 @@ final class HubEffectHandler: Sendable {
             maySuspend: claimant != nil || !(configuration.partition is Divergence),
             on: instances
         ) { report in
-            if case .failed(_, .wrongSpeculation) = report { return state.post(HubEvent(report)) }
+            if case .failed(_, let fault) = report, fault == .wrongSpeculation || fault.bottleneck != nil {
+                return state.post(HubEvent(report))
+            }
             hooks.note(report)
             instances.calls.observatory.note(report, in: hub)
             instances.calls.rig?.note(report, in: hub)
@@ -114,9 +116,10 @@ final class HubEffectHandler: Sendable {
             warnOfSleepers(in: orders)
             instances.start(orders, for: owner)
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .renewInstances, .suspendInstances,
-            .resumeInstances:
+            .resumeInstances, .sleepInstances:
             for (instance, order) in effect.instanceOrders { instances.post(order, to: instance, of: owner) }
         case .countTurns(let activations): count(activations)
+        case .dozeInstances(let activations): doze(activations)
         case .stopInstances(let orders):
             shutDown.withLock { for order in orders where order.cause == .shutdown { $0.insert(order.instance.child) } }
             instances.stop(orders, for: owner)
@@ -183,6 +186,19 @@ final class HubEffectHandler: Sendable {
         }
     }
 
+    private func doze(_ activations: [InstanceID]) {
+        var dozing: [InstanceID] = []
+        var busy: [InstanceID] = []
+        for id in activations {
+            if instances.instance(id, of: owner).map(durability.idle.doze) == true {
+                dozing.append(id)
+            } else {
+                busy.append(id)
+            }
+        }
+        state.post(.instancesDozed(dozing, busy: busy))
+    }
+
     func beginEmptying() -> Emptying {
         let new = Emptying()
         emptying.withLock { $0 = new }
@@ -208,6 +224,8 @@ extension HubEffectHandler {
         switch note {
         case .activated, .deactivated, .childMoved, .memberChanged, .redistributed, .loadSeen: break
         case .traps(let note): traps.perform(note)
+        case .wakeRefused:
+            calls.admissions.watch.refused(for: storage == nil ? .processor : .wakes, at: Clock.elapsed())
         case .saving(let note): perform(note)
         case .fitness(let note): fitness.perform(note)
         case .sharesUnanswered(let members):

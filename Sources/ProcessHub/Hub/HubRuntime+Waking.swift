@@ -10,6 +10,9 @@ final class Wakes: Sendable {
     private struct State {
         weak var hub: HubRuntime?
         var spans: [ChildID: @Sendable (HubError?) -> Void] = [:]
+        var owners = Share.empty
+        var needs: [UInt64: Promise<HubError?>] = [:]
+        var lastTicket: UInt64 = 0
     }
 
     private final class Shared: Sendable {
@@ -31,7 +34,38 @@ final class Wakes: Sendable {
 
     func redirected(_ child: ChildID, to route: Route) { driver.postSoon(.redirected(child, route)) }
 
-    func see(_ members: [Member]) { driver.post(.membersChanged(Set(members.map(\.name)))) }
+    func see(_ members: [Member]) {
+        let candidates = members.filter { $0.service == .inService }.map {
+            PlacementView.Candidate(name: $0.name, weight: $0.traits.weight)
+        }
+        shared.state.withLock { $0.owners = Share(candidates) }
+        driver.post(.membersChanged(Set(members.map(\.name))))
+    }
+
+    func likelyOwner(of child: ChildID) -> NodeName? {
+        shared.state.withLock { $0.owners.owner(ofHash: SlotTable.hash(child.rawValue)) }
+    }
+
+    /// - Returns: the end of each wake, with its fault.
+    fileprivate func wake(_ sleepers: [SleepingChild], mayStayUnlisted: (Child) -> Bool) -> [Promise<HubError?>] {
+        let ends = sleepers.map { _ in Promise<HubError?>() }
+        let events = zip(sleepers, ends).map { sleeper, end -> WakeEvent<HubError> in
+            let ticket = shared.state.withLock { state in
+                state.lastTicket += 1
+                state.needs[state.lastTicket] = end
+                return state.lastTicket
+            }
+            return .needed(
+                sleeper.child, sleptUnder: sleeper.epoch, mayStayUnlisted: mayStayUnlisted(sleeper.child),
+                ticket: ticket)
+        }
+        driver.post(contentsOf: events)
+        return ends
+    }
+
+    fileprivate func woken(_ ticket: UInt64, _ fault: HubError?) {
+        shared.state.withLock { $0.needs.removeValue(forKey: ticket) }?.fulfill(fault)
+    }
 
     fileprivate func beginSpan(of child: ChildID, _ spans: HubSpans) {
         shared.state.withLock { if $0.spans[child] == nil { $0.spans[child] = spans.beginWake(of: child) } }
@@ -69,8 +103,9 @@ extension HubRuntime {
         return request
     }
 
-    func wakeIfPossible(_ process: ProcessID, calledAt: Instant) -> WakeProgress {
-        let request = request(toWake: process.child, origin: process.origin, calledAt: calledAt)
+    func wakeIfPossible(_ process: ProcessID, calledAt: Instant, demand: Demand?) -> WakeProgress {
+        var request = request(toWake: process.child, origin: process.origin, calledAt: calledAt)
+        request.demand = demand
         switch wakes.driver.look({ $0.admit(request) }) {
         case .wakes(let event):
             if let spans = handler.spans, request.origin != nil || storage != nil {
@@ -102,6 +137,7 @@ extension HubRuntime {
         case .search(let child, let since):
             search(child) { [driver = wakes.driver] in driver.postSoon(.searched(child, since: since, $0)) }
         case .start(let number, let children, let options): wake(children, options, as: number)
+        case .woken(let ticket, let fault): wakes.woken(ticket, fault)
         case .routesLost:
             calls.sender.informed(of: id)
             handler.records.readStoredEventsAgain()
@@ -129,7 +165,13 @@ extension HubRuntime {
             return .started(number, child, outcome.error(of: child))
         }
         let driver = wakes.driver
-        let record = OperationRecord(children.map(\.id)) { answers in
+        let record = OperationRecord(children.map(\.id)) { [admissions = calls.admissions] answers in
+            // A wake that has outlived its callers is dropped even by an idle owner.
+            if let demand = options.demand, demand.isRefusable, Clock.elapsed() < demand.deadline {
+                for case let (owner, bottleneck)? in answers.map(\.outcome.refusedWake) {
+                    admissions.refused(demand, by: owner, for: bottleneck)
+                }
+            }
             driver.post(contentsOf: answers.map { event($0.child, .done($0.outcome)) })
         }
         let operation = start(children, options, as: record)
@@ -143,13 +185,6 @@ extension HubRuntime {
         }
     }
 
-    /// - Parameter isSpeculative: lets them stay unlisted, but the owner may turn them down.
-    private func start(_ sleepers: [SleepingChild], isSpeculative: Bool = false) -> OperationRecord {
-        let epochs = Dictionary(sleepers.map { ($0.child.id, $0.epoch) }) { first, _ in first }
-        var options = WakeMachine<HubError>.options(sleepers: epochs)
-        options.isSpeculative = isSpeculative
-        return start(sleepers.map(\.child), options, as: OperationRecord(sleepers.map(\.child.id)))
-    }
 }
 
 // MARK: - Operations on children that may be asleep
@@ -161,32 +196,19 @@ extension HubRuntime {
     @discardableResult
     func wake(_ child: ChildID) async throws(HubError) -> Bool {
         guard !isKnown(child), let sleeper = try await sleeping(child) else { return false }
-        do throws(HubError) {
-            try await start([sleeper]).outcome().check()
-            return true
-        } catch {
-            if error.code == .unknownProcess { return false }  // It was stopped meanwhile.
-            throw error
+        for end in wakes.wake([sleeper], mayStayUnlisted: { _ in false }) {
+            if let fault = await end.value() { throw fault }
         }
+        return isKnown(child)  // It may have been stopped meanwhile.
     }
 
     /// Starts sleeping children, and waits a while for them to run.
     func wake(_ sleepers: [SleepingChild], atMost time: Duration) async {
-        var sleepers = sleepers
-        let unlisted = sleepers.filter {
-            mayRunUnlisted($0.child.id)
-                && request(toWake: $0.child.id, origin: $0.child, calledAt: Clock.elapsed()).maySpeculate
-        }
-        if !unlisted.isEmpty {
-            let record = start(unlisted, isSpeculative: true)
-            let outcome = try? await calls.deadlines.within(time) { try await record.outcome() }?.get()
-            let refused = outcome?.children.filter { $0.1.error(of: $0.0)?.code == .unknownProcess }.map(\.0)
-            let asked = Set(record.children).subtracting(refused ?? [])
-            sleepers.removeAll { asked.contains($0.child.id) }
-        }
         if sleepers.isEmpty { return }
-        let record = start(sleepers)
-        _ = await calls.deadlines.within(time) { _ = try await record.outcome() }
+        let ends = wakes.wake(sleepers) {
+            mayRunUnlisted($0.id) && request(toWake: $0.id, origin: $0, calledAt: Clock.elapsed()).maySpeculate
+        }
+        _ = await calls.deadlines.within(time) { for end in ends { _ = await end.value() } }
     }
 
     /// Looks for children in the stores, and leaves out those for which that fails.

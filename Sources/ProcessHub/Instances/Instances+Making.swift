@@ -93,6 +93,13 @@ extension Instances {
             return instance.post(.startFailed(.unknownKind))
         }
         if order.finishesStop { return instance.post(await makeToStop(instance, order)) }
+        if let demand = order.demand {
+            switch await calls.admissions.wait(demand, in: .wakes, storeWait: instance.storeWait, at: Clock.elapsed()) {
+            case nil, .passed: break
+            case .dropped, .cancelled: return instance.post(.startFailed(StartFault(.processor)))
+            case .refused(let bottleneck): return instance.post(.startFailed(StartFault(bottleneck)))
+            }
+        }
         let child = await hooks?.alter(order.child, order.cause, in: instance) ?? order.child
         if hooks != nil { instance.post(.initializing(within: order.deadline)) }
         let isStateOnly = order.isStateOnly || bans.banOnInstances(of: instance.id, instance.kind.kind) != nil

@@ -90,7 +90,7 @@ extension Node {
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
             orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)),
-            activities: activities)
+            activities: activities, overloads: calls.admissions.watch.current)
     }
 
     private var activities: [String: [ActivityLoad]] {

@@ -127,8 +127,11 @@ public final class Node: Service, Home {
 
     func isLearning(_ hub: HubID) -> Bool { components[hub].map { !$0.isInformed } ?? false }
     func routing(for call: MissedCall, in hub: HubID) -> Routing? { components[hub]?.routing(for: call) }
-    func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress {
-        components[id.hub]?.wakeIfPossible(id, calledAt: calledAt) ?? .unknown
+    func wakeIfPossible(_ id: ProcessID, calledAt: Instant, demand: Demand?) -> WakeProgress {
+        components[id.hub]?.wakeIfPossible(id, calledAt: calledAt, demand: demand) ?? .unknown
+    }
+    func likelyOwner(of id: ProcessID) -> NodeName? {
+        (components[id.hub] as? HubRuntime)?.wakes.likelyOwner(of: id.child)
     }
     func recentRoute(of id: ProcessID, calledAt: Instant) -> Route? {
         (components[id.hub] as? HubRuntime)?.recentRoute(of: id.child, calledAt: calledAt)

@@ -88,3 +88,12 @@ public func withCallDeadline<T>(
     frame.bound(at: end)
     return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
 }
+
+/// Makes calls that no node refuses for their waiting time, because they belong to an operator or to work that has begun.
+package func withoutAdmission<T>(isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T)
+    async rethrows -> T
+{
+    var frame = CallFrame.current
+    frame.leastUrgency = .begun
+    return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
+}

@@ -119,7 +119,7 @@ extension Records {
         // An attempt that ignores its cancellation keeps its place until it ends.
         let task = Task.detached {
             let end = await ManualClock.Strand.$current.withValue(strand) {
-                await self.run(attempt, plan, as: code, of: holder)
+                await withoutAdmission { await self.run(attempt, plan, as: code, of: holder) }
             }
             self.activities.state.withLock { state in
                 state.running[attempt.stamp] = nil
@@ -182,8 +182,7 @@ extension Records {
 
     /// Wakes the process if it sleeps, and starts none.
     private func tell(_ child: ChildID, of kind: ProcessKind, _ report: [UInt8]) async -> ActivityReporting.Answer {
-        var frame = CallFrame()
-        frame.bound(at: Clock.elapsed().advanced(by: calls.callDeadline))
+        let frame = CallFrame(begunUntil: Clock.elapsed().advanced(by: calls.callDeadline))
         do {
             let (id, method) = (ProcessID(hub: hub, child: child), calls.sender.method(ActivityReport.method, of: kind))
             return try await calls.sender.callRemotely(id, method, report, frame, once: .activity) == [1]

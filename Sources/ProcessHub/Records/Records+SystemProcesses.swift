@@ -31,6 +31,7 @@ extension Records {
         var (id, frame) = (ProcessID(hub: hub, child: target.start.id), CallFrame())
         if starts { id = ProcessID(id, origin: ChildOrigin(target.start)) }
         frame.bound(at: end)
+        frame.leastUrgency = .begun
         let method = calls.sender.method(call.method, of: target.start.kind)
         return try await calls.sender.callRemotely(id, method, call.arguments, frame)
     }

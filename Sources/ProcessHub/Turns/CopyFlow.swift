@@ -14,6 +14,8 @@ protocol CopyKeeper: AnyObject, Sendable {
     /// Why an entity may not wake on this node now.
     func refusal(toWake order: StartOrder) -> StartFault?
 
+    /// See ``StoreQueue/expectedWait``.
+    var storeWait: Duration { get }
     /// Asks which state an instance starts from.
     func recover(_ activating: Activating) async -> Recovery
 
@@ -69,6 +71,8 @@ final class CopyFlow: Sendable {
     /// The turns that had finished when the state changed last, and when the last snapshot was taken.
     private let changedTurns = Atomic<UInt64>(0)
     private let takenTurns = Atomic<UInt64>(0)
+    /// When the last turn ended, or else the instance began, on the coarse clock.
+    private let usedAt = Atomic(Clock.coarseNanoseconds())
     /// Methods that change nothing.
     private let reads: Set<MethodName>
     private let state = Mutex(State())
@@ -87,11 +91,16 @@ final class CopyFlow: Sendable {
     }
 
     var changed: UInt64 { changedTurns.load(ordering: .acquiring) }
+    var quiet: Duration { .nanoseconds(Clock.coarseNanoseconds() - usedAt.load(ordering: .relaxed)) }
+    var hasWaiters: Bool { state.withLock { !$0.waiters.isEmpty } }
+
+    func noteUse() { usedAt.store(Clock.coarseNanoseconds(), ordering: .relaxed) }
 
     /// Call this under the gate's lock, so that no reply can show the turn without waiting for it.
     ///
     /// - Parameter method: the called method; `nil` if unknown.
     func turnEnded(_ version: UInt64, of method: MethodPlan?) {
+        noteUse()
         guard hasState, method.map({ !reads.contains($0.name) }) ?? true else { return }
         changedTurns.store(version, ordering: .releasing)
     }

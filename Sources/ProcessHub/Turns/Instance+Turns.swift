@@ -38,16 +38,18 @@ extension Instance {
     func admitOwn(_ turn: TurnID) -> Bool { state.withLock { $0.life.gate.admitOwn(turn: turn) } }
 
     func arrive(
-        _ turn: TurnID, from source: CallSource, chain: [TurnID], deadline: Instant, waiter: Waiter, at now: Instant
+        _ turn: TurnID, from source: CallSource, chain: [TurnID], demand: Demand, waiter: Waiter, at now: Instant
     ) -> (admission: Admission, epoch: Epoch) {
-        state.withLock { state in
-            let admission = state.life.gate.arrive(turn, from: source, chain: chain, deadline: deadline, at: now)
+        let (admission, epoch, isDozing) = state.withLock { state in
+            let admission = state.life.gate.arrive(turn, from: source, chain: chain, demand: demand, at: now)
             switch admission {
             case .waiting, .joined: state.waiters[turn] = waiter
             case .run, .answer, .redirectHere, .refuse: break
             }
-            return (admission, state.life.gate.epoch)
+            return (admission, state.life.gate.epoch, state.life.isDozing)
         }
+        if isDozing, admission == .waiting { post(.idled) }
+        return (admission, epoch)
     }
 
     /// - Parameter method: `nil` if the turn counts as a change whatever it ran.

@@ -75,10 +75,13 @@ final class Instance: Sendable {
     /// Its index among the starts of its node, under the lock of those.
     let startPlace = Atomic<Int32>(-1)
     let role: Role
+    /// It was woken for a call that has not arrived yet.
+    let awaitsFirstCall: Atomic<Bool>
 
     init(_ order: StartOrder, kind: KindPlan, owner: InstanceOwner, standIn: (any DistributedActor, InstanceInfo)) {
         (self.owner, self.kind, child, role) = (owner, kind, order.child.id, order.role)
         (actor, info) = standIn
+        awaitsFirstCall = Atomic(order.demand != nil)
         shutdownNanoseconds = order.child.shutdown.wholeNanoseconds
         copies = owner.copies?.flow(for: order, of: kind)
         state = Mutex(State(life: InstanceState(order, isConcurrent: kind.isConcurrent)))

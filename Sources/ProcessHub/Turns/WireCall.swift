@@ -32,9 +32,13 @@ final class WireCall: TurnTask {
     let arguments: [UInt8]
     let chain: [TurnID]
     let trace: CallTrace
-    let deadline: Instant
+    let demand: Demand
     let turn: TurnID
     let once: Once?
+    /// Its number while it waits for admission.
+    let admission = Atomic<UInt64>(0)
+    /// Its method has begun, or never will.
+    private let isDecided = Atomic(false)
     private let state = Mutex(State())
 
     init(
@@ -51,10 +55,17 @@ final class WireCall: TurnTask {
         arguments = order.arguments
         chain = order.chain
         trace = order.trace
-        deadline = order.deadline
+        // The sender of a cast would not hear of a refusal.
+        demand = Demand(
+            wantsAnswer ? order.urgency.ofAttempt(order.mode) : .begun, since: order.arrival, until: order.deadline)
         once = order.once
         self.turn = turn
     }
+
+    var deadline: Instant { demand.deadline }
+
+    /// Claims the right to begin the method, or to say that it has not run. Only the first claim succeeds.
+    func claimBeginning() -> Bool { !isDecided.exchange(true, ordering: .relaxed) }
 
     func came(over session: PeerSession) -> Bool {
         if case .session(let own) = origin { own === session } else { false }
@@ -122,4 +133,6 @@ struct CallOrder: Sendable {
     var trace = CallTrace()
     var oldestOpen: UInt64 = 0
     var once: Once?
+    var urgency = Urgency.begun
+    var arrival = Instant.zero
 }

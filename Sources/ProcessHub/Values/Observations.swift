@@ -27,6 +27,27 @@ package struct NodeReport: Codable, Sendable {
     package var orphans: [String]?
     /// By hub, the types of activity that the node has had work for.
     package var activities: [String: [ActivityLoad]]?
+    /// Why the node has lately refused calls.
+    package var overloads: [Overload]?
+}
+
+/// One reason for which a node refuses calls.
+package struct Overload: Codable, Hashable, Sendable {
+    enum Limit: String, CaseIterable { case processor, database, process }
+
+    /// The name of a limit.
+    package var limit: String
+    /// The same in plain words.
+    package var text: String
+
+    init(_ limit: Limit, _ process: ProcessID?) {
+        self.limit = limit.rawValue
+        switch limit {
+        case .processor: text = "its processor is the limit"
+        case .database: text = "the database is the limit"
+        case .process: text = "one process is the limit: \(process?.description ?? "")"
+        }
+    }
 }
 
 /// A process that has long been unable to start or to commit.

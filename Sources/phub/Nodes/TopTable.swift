@@ -41,6 +41,9 @@ struct TopTable {
                 }
                 if node.health?.isPartitioned == true { return "\(node.name) has no quorum and runs no processes" }
                 if let fault = node.health?.storeFault { return "\(node.name) cannot write to its store: \(fault)" }
+                if let overloads = node.health?.overloads, !overloads.isEmpty {
+                    return "\(node.name) refuses calls: \(overloads.map(\.text).joined(separator: "; "))"
+                }
                 guard let lag = node.health?.storeLag, lag >= 1 else { return nil }
                 return "the store of \(node.name) is \(String(format: "%.0f", lag)) s behind"
             }

@@ -52,6 +52,50 @@ struct StoreQueueTests {
         #expect(queue.unwritten(.state("a")) == nil)
     }
 
+    @Test("a late batch holds up only its own process, whose later records take the side lane")
+    func late() {
+        var queue = StoreQueue(isShared: true)
+        _ = (queue.add(write("slow", 1)), queue.laneToBegin(), queue.take(in: .main))
+        _ = (queue.add(write("slow", 2)), queue.add(write("other", 3)))
+        #expect(queue.laneToBegin() == nil)
+        queue.isLate(.main)
+        #expect(queue.laneToBegin() == .spare)
+        #expect(queue.take(in: .spare)?.map(\.version) == [[3]])
+        #expect(tickets(queue.written(in: .spare, took: .milliseconds(1)) { _ in .done }) == [3])
+        #expect(queue.take(in: .spare) == nil)
+        #expect(queue.firstUnwritten == 1)
+        #expect(tickets(queue.written(in: .main, took: .seconds(1)) { _ in .done }) == [1])
+        #expect(queue.take(in: .main) == nil)
+        #expect(queue.laneToBegin() == .side)
+        #expect(queue.take(in: .side)?.map(\.version) == [[2]])
+    }
+
+    @Test("nothing overtakes a record of the hub itself, and a large record leaves the main lane of a shared store")
+    func lanes() {
+        var queue = StoreQueue(isShared: true)
+        _ = (queue.add(write("large", 1, bytes: 1 << 20)), queue.add(.probe), queue.laneToBegin())
+        #expect(queue.take(in: .main)?.map(\.key) == [StoreWrite.probe.key])
+        _ = (queue.add(write("other", 2)), queue.isLate(.main))
+        #expect(queue.laneToBegin() == .side)
+        #expect(queue.laneToBegin() == nil)
+    }
+
+    @Test("saves are expected to wait if the store is slow for each record, but not if it is far away or has paused")
+    func expectedWait() {
+        func wait(after milliseconds: [Int]) -> Duration {
+            var queue = StoreQueue(isShared: true)
+            func fill() { for number in 0..<100 { queue.add(write(ChildID("\(number)"), 1)) } }
+            for time in milliseconds {
+                _ = (fill(), queue.take(in: .main), queue.written(in: .main, took: .milliseconds(time)) { _ in .done })
+            }
+            fill()
+            return queue.expectedWait
+        }
+        #expect(wait(after: [2, 500, 500]) > .milliseconds(490))
+        #expect(wait(after: [500, 500, 500]) == .zero)
+        #expect(wait(after: [2, 2, 3_000]) == .zero)
+    }
+
     @Test("a record larger than a batch is written alone")
     func large() {
         var queue = StoreQueue()

@@ -112,6 +112,24 @@ struct GateTurnTests {
         #expect(concurrent.admitLocal(turn: turn(3), chain: []) == .refuse(.overloaded))
     }
 
+    @Test(
+        "a mailbox that gets twice what it serves refuses new calls before they would be late",
+        arguments: [Urgency.new, .background])
+    func hot(urgency: Urgency) {
+        var gate = Gate(epoch: epoch(1))
+        var taken: [UInt64] = []
+        var longest = 0
+        for number in 1...UInt64(1_000) {
+            let now = Instant.zero.advanced(by: .milliseconds(5 * number))
+            let demand = Demand(urgency, since: now, until: now.advanced(by: .seconds(1)))
+            let admission = gate.arrive(turn(number), from: .local(hint: .none), chain: [], demand: demand, at: now)
+            if admission != .refuse(.overloaded) { taken.append(number) }
+            if number % 2 == 0 { _ = gate.finish(turn(taken.removeFirst())) }
+            longest = max(longest, taken.count)
+        }
+        #expect(urgency == .new ? (80..<110).contains(longest) && (1...10).contains(taken.count) : taken.count == 500)
+    }
+
     @Test("a call that expects a higher epoch is refused as stale, one that expects a lower one is served")
     func stale() {
         var gate = Gate(epoch: epoch(2))

@@ -94,6 +94,8 @@ final class HubCluster {
     var isOutage = false
     /// The nodes whose release cannot decode the states that move to them.
     var refusingStates: Set<NodeName> = []
+    /// The children that doze when they are asked to.
+    var idle: Set<ChildID> = []
     /// How long a node's probe of the shared store takes; `nil` if it gets no answer.
     var probeTime: (NodeName) -> Duration? = { _ in .milliseconds(2) }
     /// Instances that end only when the test says so.
@@ -319,6 +321,17 @@ final class HubCluster {
         case .resumeInstances(let instances):
             for instance in instances where node.instances[instance] == .suspended {
                 node.instances[instance] = .running
+            }
+        case .dozeInstances(let instances):
+            let (dozing, busy) = (
+                instances.filter { idle.contains($0.child) }, instances.filter { !idle.contains($0.child) }
+            )
+            for instance in dozing { node.instances[instance] = .ending }
+            post(.instancesDozed(dozing, busy: busy), to: node.name)
+        case .sleepInstances(let instances):
+            for instance in instances {
+                node.instances[instance] = nil
+                post(.instanceSlept(instance), to: node.name)
             }
         case .countTurns(let instances):
             for instance in instances {

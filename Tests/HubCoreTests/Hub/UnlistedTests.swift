@@ -112,6 +112,32 @@ struct UnlistedTests {
         #expect(cluster.live.allSatisfy { $0.machine.registry.peek(id) == nil })
     }
 
+    @Test(
+        "when its owner changes, an idle one sleeps without being listed, and a busy one moves",
+        arguments: [false, true])
+    func dozing(joins: Bool) {
+        let cluster = cluster(joins ? ["a", "b"] : ["a", "b", "c"])
+        let busy = id(joins ? ["c", "b", "a"] : ["b", "c", "a"])
+        let ids = (0..<200).map { ChildID("cart:idle\($0)") }
+        for id in ids + [busy] { wake(id, from: "a", in: cluster) }
+        cluster.run(.seconds(1))
+        cluster.idle = Set(ids)
+        if joins {
+            cluster.boot("c")
+            cluster.view(of: ["a", "b", "c"])
+        } else {
+            cluster.post(.drainAsked(deadline: .seconds(10)), to: "b")
+            cluster.view(of: ["a", "b", "c"], draining: ["b"])
+        }
+        cluster.run(.seconds(3))
+        let asleep = ids.filter { cluster.hosts(of: $0).isEmpty }
+        #expect(cluster.hosts(of: busy) == ["c"] && (40...100).contains(asleep.count))
+        #expect(ids.allSatisfy { id in cluster.live.count { $0.machine.registry.peek(id) != nil } == 1 })
+        for id in asleep { wake(id, from: "a", in: cluster) }
+        cluster.run(.milliseconds(200))
+        #expect(asleep.allSatisfy { cluster.hosts(of: $0).count == 1 && cluster.hosts(of: $0) != ["b"] })
+    }
+
     private func signals(on node: NodeName, in cluster: HubCluster) -> [Feed.Signal] {
         cluster[node].notes.compactMap { if case .signalled(_, let signal) = $0 { signal } else { nil } }
     }

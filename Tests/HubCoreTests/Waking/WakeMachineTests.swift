@@ -24,6 +24,7 @@ struct WakeMachineTests {
                     "start \(number): \(children.map(\.kind.rawValue).joined(separator: " ")), "
                         + "\(options.sleepers.count) asleep"
                 case .routesLost: "routes lost"
+                case .woken(let ticket, let fault): "ticket \(ticket): \(fault ?? "woken")"
                 case .search(let child, _): "search \(child)"
                 case .ended(let child, let fault): "\(child): \(fault ?? "ended")"
                 }
@@ -34,6 +35,33 @@ struct WakeMachineTests {
             now = try #require(machine.nextTick)
             return handle(.timePassed)
         }
+    }
+
+    @Test("a refused wake fails the calls that the owner was asked for, and any other call asks again")
+    func refusal() {
+        func demand(_ urgency: Urgency, _ seconds: Int) -> Demand {
+            Demand(urgency, since: .zero, until: Instant.zero.advanced(by: .seconds(seconds)))
+        }
+        var waking = Waking()
+        let starts = waking.handle(
+            .speculative(origin("a"), demand: demand(.new, 5)), .speculative(origin("b"), demand: demand(.begun, 5)))
+        #expect(starts.count == 2)
+        #expect(waking.handle(.refused(1, "a", "busy")) == ["a: ended"])
+        let fails = [demand(.new, 5), demand(.new, 60), demand(.begun, 5), nil].map {
+            waking.machine.failure(of: "a", hasOrigin: true, calledAt: .zero, demand: $0) != nil
+        }
+        #expect(fails == [true, false, false, false])
+    }
+
+    @Test("a timer's sleeper is started plainly if its owner turns the speculative start down")
+    func needed() {
+        var waking = Waking()
+        #expect(
+            waking.handle(.needed(origin("a"), sleptUnder: .none, mayStayUnlisted: true, ticket: 7)) == [
+                "start 1: new, 1 asleep"
+            ])
+        #expect(waking.handle(.started(1, "a", nil)) == ["start 2: new, 1 asleep"])
+        #expect(waking.handle(.started(2, "a", "no quorum")) == ["ticket 7: no quorum", "a: no quorum"])
     }
 
     private func origin(_ id: ChildID) -> Child { Child(id: id, kind: "new") }

@@ -33,6 +33,15 @@ struct RecordCampaignTests {
         }
     }
 
+    @Test("a rush is refused in part, loses nothing, and leaves every call answered afterwards")
+    func rush() throws {
+        let plan = try Scenario.plan(
+            of: "seed 2\nnodes 3\nconditions recommended\nseconds 10\nat 3s: rush all for 6s\n")
+        let result = Simulation.run(plan)
+        #expect(result.violation == nil, "\(result.violation?.description ?? "")")
+        #expect(result.marks[.record(.waitForAdmission)] > 0 && result.marks[.record(.refusedCall)] > 0)
+    }
+
     @Test("across stops of both sorts, no saved send is lost and nothing runs twice", .needs(.fullRun))
     func stops() async {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(8), profile: .stops)

@@ -25,6 +25,17 @@ import Testing
         return try ErrorEnvelope.decode(writer.bytes).envelope.failure
     }
 
+    @Test("a call keeps its urgency, and that of an earlier release follows from its chain")
+    func urgency() throws {
+        var call = call()
+        for urgency in [Urgency.begun, .background, .request, .delayed, .new] {
+            call.urgency = urgency
+            #expect(try call.urgency == urgency && call.isDecoded(from: try call.encoded))
+        }
+        call.chain = [TurnID(incarnation: incarnation, sequence: 1)]
+        #expect(call.flags == 0 && call.urgency == .begun)
+    }
+
     @Test("a chain above the limit is neither written nor read")
     func chainLimit() throws {
         var call = call()

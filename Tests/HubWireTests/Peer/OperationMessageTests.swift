@@ -29,6 +29,15 @@ struct OperationMessageTests {
         return .asked(request)
     }
 
+    static var wakeForCalls: OperationMessage {
+        var request = OperationRequest(
+            operation: key, chunk: 0, asker: "a", stamp: stamp, remaining: .seconds(9),
+            work: .start([StartItem(place: 0, child: Child(id: "x", kind: "k"))], .keep))
+        request.callersWait = .seconds(2)
+        request.urgency = .background
+        return .asked(request)
+    }
+
     static var awaitedStop: OperationMessage {
         var request = OperationRequest(
             operation: key, chunk: 0, asker: "a", stamp: stamp, remaining: .seconds(1),
@@ -89,6 +98,7 @@ struct OperationMessageTests {
         .operation(request(.change(ChangeItem(child: "x", known: stamp, metadata: [:], tags: nil)))),
         .operation(request(.change(ChangeItem(restarting: "x")))),
         .operation(declaration), .operation(awaitedStop), .operation(sleepersStop), .operation(wake),
+        .operation(wakeForCalls),
         .operation(
             .answered(
                 key, chunk: 7,

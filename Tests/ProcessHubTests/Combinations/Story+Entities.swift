@@ -81,6 +81,20 @@ extension Story {
         try demand(try await worker.add(0) == 8, "the activity has not answered once")
         try await hub.stop(worker.id.child)
         try await attendRoom()
+        try await burst()
+    }
+
+    /// More calls at once than a node admits in one round, from every node to entities that must wake.
+    private func burst() async throws {
+        let hubs = nodes.hubs
+        let counts = try await withThrowingTaskGroup(of: Int.self) { group in
+            for number in 0..<300 {
+                group.addTask { try await hubs[number % hubs.count][StoryEntity.self, "burst\(number / 100)"].add(1) }
+            }
+            return try await group.reduce(0, +)
+        }
+        try demand(counts == 3 * 5_050, "the answers of a burst add up to \(counts)")
+        for number in 0..<3 { try await hub.stop(hub[StoryEntity.self, "burst\(number)"].id.child) }
     }
 
     /// Two gateways report the same user.

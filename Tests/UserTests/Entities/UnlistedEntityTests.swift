@@ -74,6 +74,29 @@ struct UnlistedEntityTests {
         }
     }
 
+    @Test("an idle one sleeps when its owner changes, and keeps its state and its reader", arguments: [true, false])
+    func newOwner(joins: Bool) async throws {
+        let log = Logbook()
+        try await withTestCluster(nodes: 2, store: .shared) {
+            $0.processes = [Jar.self]
+            $0.hooks = [.on(.childrenMigrated, id: "log") { log.add("\($0.children)") }]
+        } body: { cluster in
+            let jars = (0..<12).map { cluster.jar("j\($0)") }
+            for jar in jars { try await jar.perform([.add(1)]) }
+            let streams = jars.map { $0.events() }
+            try await cluster.advance(by: .seconds(60))
+            if joins { try await cluster.addNode() } else { try await cluster.leave("a") }
+            #expect((1..<12).contains(try await cluster.hub.allChildren().count))
+            #expect(cluster.hub.knownChildren().isEmpty && log.lines.isEmpty)
+            for (jar, stream) in zip(jars, streams) {
+                var events = stream.makeAsyncIterator()
+                try await jar.perform([.add(2)])
+                #expect(try await events.next()?.value == 2)
+                #expect(try await jar.sum == 3)
+            }
+        }
+    }
+
     @Test("a wake fails with notStored if only its owner cannot read the store")
     func storeAway() async throws {
         try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [Jar.self] }) { cluster in

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Decides whether a queue takes one more call, by how long that would wait.
+///
+/// A queue takes every call that it can serve within the call's deadline, so a burst is not refused. Once it has had to
+/// refuse one, more is arriving than it can serve. A long queue would then only make every answer late, so it is
+/// *overloaded*, and takes only the calls that it can serve soon.
+package struct Backlog: Hashable, Sendable {
+    private struct Sample: Hashable, Sendable {
+        var served: UInt64
+        var time: Duration
+    }
+
+    private var samples: [Sample] = []
+    /// The beginning of the next sample; `nil` while the queue is empty.
+    private var sampledAt: Instant?
+    private var sampledServed: UInt64 = 0
+    private var youngUntil = Instant(nanoseconds: .min)
+    private var mustShed = false
+    private var overloadedUntil = Instant(nanoseconds: .min)
+    /// The queue is overloaded only for calls that have no more time than this.
+    private var overloadedTime = Duration.zero
+    /// The time between two items that leave the queue; `nil` until it has been busy long enough to tell.
+    package private(set) var pace: Duration?
+
+    package init() {}
+
+    package func isOverloaded(at now: Instant) -> Bool { now < overloadedUntil }
+
+    package func isOverloaded(for demand: Demand, at now: Instant) -> Bool {
+        isOverloaded(at: now) && demand.isRefusable && demand.timeLeft(at: now) <= overloadedTime
+    }
+
+    /// Measures the pace. Only a queue that is never empty shows how fast it can go.
+    ///
+    /// - Parameter served: how many items it has ever served.
+    package mutating func observe(isEmpty: Bool, served: UInt64, at now: Instant) {
+        guard !isEmpty, let began = sampledAt else {
+            sampledAt = isEmpty ? nil : now
+            youngUntil = now.advanced(by: Limits.burstTime)
+            sampledServed = served
+            if !samples.isEmpty, !isOverloaded(at: now) {
+                samples = []
+                pace = nil
+            }
+            return
+        }
+        guard served > sampledServed, case let time = began.duration(to: now), time >= Limits.paceSample else { return }
+        if samples.count == Limits.paceSamples.upperBound { samples.removeFirst() }
+        samples.append(Sample(served: served - sampledServed, time: time))
+        sampledAt = now
+        sampledServed = served
+        pace = measuredPace
+    }
+
+    /// The longest sample is left out. It may be one slow method, a move or a failover, which says nothing of the rest.
+    private var measuredPace: Duration? {
+        guard samples.count >= Limits.paceSamples.lowerBound else { return nil }
+        let counted = samples.sorted { $0.time < $1.time }.dropLast()
+        let served = counted.reduce(0) { $0 + $1.served }
+        guard served >= Limits.paceItems || samples.count == Limits.paceSamples.upperBound else { return nil }
+        return counted.reduce(.zero) { $0 + $1.time } / served
+    }
+
+    /// - Parameter after: how long the call needs once it has left the queue.
+    package mutating func takes(_ demand: Demand, behind count: Int, after: Duration = .zero, at now: Instant) -> Bool {
+        guard let pace else { return true }
+        return takes(demand, waiting: pace * count, after: after, at: now)
+    }
+
+    /// The same for a queue that knows its own waiting time.
+    package mutating func takes(_ demand: Demand, waiting wait: Duration, after: Duration, at now: Instant) -> Bool {
+        guard wait > .zero, demand.isRefusable else { return true }
+        let time = demand.timeLeft(at: now)
+        let isOverloaded = isOverloaded(for: demand, at: now)
+        let mayBeBurst = !isOverloaded && (now < youngUntil || demand.urgency(at: now) == .delayed)
+        let isInTime = wait + after <= time * (mayBeBurst ? Limits.burstShare : Limits.waitingShare)
+        if isInTime, !isOverloaded || wait <= time * Limits.overloadedShare { return true }
+        // A call that was refused only for the overload does not widen it to calls with more time.
+        noteOverload(for: isInTime ? .zero : time, at: now)
+        return false
+    }
+
+    /// When a queue has become overloaded, its last calls are at risk of being late. They are refused while that is
+    /// still quick.
+    ///
+    /// - Returns: those that were taken out.
+    mutating func shed<Item>(from queue: inout PiecedQueue<Demanded<Item>>, after: Duration = .zero, at now: Instant)
+        -> [Item]
+    {
+        guard exchange(&mustShed, with: false), let pace else { return [] }
+        var shed: [Item] = []
+        var all = exchange(&queue, with: PiecedQueue())
+        while let next = all.popFirst() {
+            let left = next.demand.timeLeft(at: now)
+            let share = next.demand.time - left < Limits.shedWithin ? Limits.shedShare : Limits.waitingShare
+            if isOverloaded(for: next.demand, at: now), pace * queue.count + after > left * share {
+                shed.append(next.item)
+            } else {
+                queue.append(next)
+            }
+        }
+        return shed
+    }
+
+    /// A call that had this much time has waited in vain.
+    package mutating func missed(within time: Duration, at now: Instant) {
+        if pace != nil { noteOverload(for: time, at: now) }
+    }
+
+    private mutating func noteOverload(for time: Duration, at now: Instant) {
+        if !isOverloaded(at: now) || time > overloadedTime { mustShed = true }
+        overloadedTime = max(isOverloaded(at: now) ? overloadedTime : .zero, time * Limits.similarTime)
+        overloadedUntil = now.advanced(by: Limits.overloadMemory)
+    }
+}
+
+/// An item of a queue that a ``Backlog`` guards.
+struct Demanded<Item: Equatable & Sendable>: Equatable, Sendable {
+    let item: Item
+    let demand: Demand
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Runs the `AdmissionMachine` in front of a thread pool, which is slow only during a rush.
+
+/// A pool of one thread that runs its work in order.
+struct SimulatedPool {
+    /// The processor time of a call or a wake during a rush.
+    static let rushedWork: Time = .milliseconds(30)
+
+    var admission = AdmissionMachine()
+    var pauses = HostPauses()
+    var waiters: [UInt64: (HostedHub, Bottleneck?) -> Void] = [:]
+    /// When it has done all its work, on the node's clock.
+    var busyUntil = Int64.min
+}
+
+extension HubWorld {
+    var isRushed: Bool { now < rushEnd }
+}
+
+extension HostedHub {
+    /// How long work would wait in the pool.
+    var poolWait: Time { max(pool.busyUntil, now.nanoseconds) - now.nanoseconds }
+
+    /// - Parameter then: gets the reason if the work must not begin.
+    func admit(_ demand: Demand, in queue: AdmissionMachine.Queue, then: @escaping (HostedHub, Bottleneck?) -> Void) {
+        switch pool.admission.arrive(demand, in: queue, storeWait: storePlan.backlog.wait, at: now) {
+        case .passes: pass(then)
+        case .waits(let number):
+            world.marks.reach(.record(.waitForAdmission))
+            pool.waiters[number] = then
+        case .refused(let bottleneck):
+            if now < demand.deadline { world.marks.reach(.record(.refusedCall)) }
+            then(self, bottleneck)
+        }
+        if pool.admission.beginsRound(at: now) { beginRound() }
+    }
+
+    private func pass(_ work: (HostedHub, Bottleneck?) -> Void) {
+        if world.isRushed { pool.busyUntil = now.nanoseconds + poolWait + SimulatedPool.rushedWork }
+        work(self, nil)
+    }
+
+    private func beginRound() {
+        if poolWait == 0 { endRound() } else { later(.resumes { $0.endRound() }, after: poolWait) }
+    }
+
+    private func endRound() {
+        let end = pool.admission.endRound(at: now)
+        for number in end.dropped { pool.waiters.removeValue(forKey: number)?(self, .processor) }
+        for number in end.passed { if let work = pool.waiters.removeValue(forKey: number) { pass(work) } }
+        if pool.admission.hasPassed(at: now) { beginRound() }
+    }
+
+    /// Handles a remote call, or a local call whose process is here.
+    func arrive(_ call: HeldCall) {
+        guard let number = open[call.child] else { return enter(call) }
+        let isFirst = instances[number]?.awaitsFirstCall == true
+        instances[number]?.awaitsFirstCall = false
+        var isWaiting = true
+        admit(call.demand(at: now), in: isFirst ? .firstCalls : .calls) { hub, refusal in
+            guard exchange(&isWaiting, with: false) else { return }
+            if let refusal { return hub.refuse(call.waiter, for: refusal) }
+            let waiter = call.waiter
+            if waiter.peer == hub.name || hub.resident.connection(to: waiter.peer) == waiter.link { hub.enter(call) }
+        }
+        guard isWaiting else { return }
+        let expires = Errand.resumes {
+            if exchange(&isWaiting, with: false) { $0.answer(call.waiter, .refusal(.deadlinePassed)) }
+        }
+        errands.add(expires, at: call.deadline.nanoseconds)
+    }
+
+    private func refuse(_ waiter: CallWaiter, for bottleneck: Bottleneck) {
+        answer(waiter, .hub(HubFailure(HubError(.overloaded, bottleneck.reason, outcome: .notExecuted))))
+    }
+
+    func noteRefusal(_ failure: HubFailure, of call: OngoingCall, by host: NodeName) {
+        guard let bottleneck = Bottleneck.allCases.first(where: { $0.reason == failure.error.message }) else { return }
+        if let demand = call.demand { pool.pauses.refused(demand, by: host, for: bottleneck, at: now) }
+    }
+
+    /// Whether this node refuses a new call in place of its host.
+    func isPaused(_ call: OngoingCall) -> Bool {
+        guard pool.pauses.hasAny(at: now), let route = routes[call.child]?.route ?? recentRoute(of: call.child),
+            pool.pauses.refusal(by: route.node, deadline: call.deadline, at: now, needs: { $0 != .wakes }) != nil
+        else { return false }
+        world.marks.reach(.record(.pausedCall))
+        return true
+    }
+}
