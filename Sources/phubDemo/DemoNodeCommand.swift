@@ -30,7 +30,7 @@ package struct DemoNodeCommand: AsyncParsableCommand {
             name: NodeName(name), discovery: .seeds(seed.map { [$0] } ?? []), cluster: ClusterName(cluster),
             status: status.map(StatusDirectory.init), logger: Self.logger)
         let hub = try Hub("demo", on: node) {
-            $0.processes = [Counter.self, Divider.self]
+            $0.processes = [Counter.self, Divider.self, Renderer.self]
             $0.redundancy = .replicated(2)
         }
         let file = try TallyFile(path: tally, layout: TallyLayout(members: processes, clients: clients))

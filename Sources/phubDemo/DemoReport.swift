@@ -15,6 +15,7 @@ struct DemoReport: Sendable {
     var restored = 0
     var afterKill: Audit
     var trap: Trap?
+    var spike: DemoSpike?
 
     /// The calls to counters while another process trapped, and the audit afterward.
     struct Trap {
@@ -64,8 +65,20 @@ struct DemoReport: Sendable {
             ] + Self.failures(of: trap.calls) + ["processes handed over first: \(grouped(Int64(trap.moved)))", ""]
         }
         let crash = killed + Self.failures(of: kill) + [why, ""]
-        let parts: [[String]] = [deployed, Self.failures(of: deploy), pause, crash, trapped ?? [], conclusion(style)]
+        let parts: [[String]] = [
+            deployed, Self.failures(of: deploy), pause, spikeLines(style), crash, trapped ?? [], conclusion(style),
+        ]
         return Array(parts.joined())
+    }
+
+    private func spikeLines(_ style: TextStyle) -> [String] {
+        guard let spike else { return [] }
+        return [
+            "", style.bold("The nodes got three times what they can serve, \(grouped(Int64(spike.calls))) calls:"),
+            "answers in a second: \(grouped(Int64(spike.rate))) (\(grouped(Int64(spike.capacity))) before the spike)",
+            "refused, and not executed: \(grouped(Int64(spike.refused)))",
+            "timed out: \(grouped(Int64(spike.calls - spike.answered - spike.refused)))",
+        ]
     }
 
     /// The errors that callers got, most frequent first.

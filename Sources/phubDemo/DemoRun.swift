@@ -50,6 +50,7 @@ struct DemoRun {
         let moved = try await join() + leave()
         let afterDeploy = try await audit()
         let deploy = table.total
+        let spike = try await spike()
 
         try begin()
         let restored = try await kill()
@@ -57,6 +58,7 @@ struct DemoRun {
         var report = DemoReport(
             quiet: quiet, deploy: deploy.since(quiet), afterDeploy: afterDeploy, moved: moved,
             kill: table.total.since(deploy), restored: restored, afterKill: afterKill)
+        report.spike = spike
         if DemoBuild.showsTrap { report.trap = try await trap() }
         show()
         for line in [""] + report.lines(screen.style) { screen.say(line) }
@@ -115,6 +117,13 @@ extension DemoRun {
             try await Self.settle(after)
         }
         return tellMoves("node \(leaving.name) has left", from: before, to: after, in: time)
+    }
+
+    private mutating func spike() async throws -> DemoSpike {
+        tell("a spike: three times as many calls as the nodes can serve")
+        return try await nodes[0].ask(.spike(min(phase * 2, .seconds(4)))) {
+            if case .spiked(let spike) = $0 { spike } else { nil }
+        }
     }
 
     /// - Returns: how many processes ran on the node that was killed.

@@ -28,6 +28,7 @@ struct DemoStage: Sendable {
                     await clients.finish()
                     Stdout.say(DemoNews.finished)
                 case .audit: Stdout.say(DemoNews.counts(await counts()))
+                case .spike(let time): Stdout.say(DemoNews.spiked(try await DemoSpike.run(on: hub, for: time)))
                 case .divide(let node): Stdout.say(DemoNews.divided(try await divideByZero(on: NodeName(node))))
                 }
             }

@@ -16,6 +16,8 @@ enum DemoFact: Codable, Hashable, Sendable {
     case audit
     /// Start a process on this node, and make it divide by zero.
     case divide(on: String)
+    /// Overload the nodes for this long.
+    case spike(Duration)
 }
 
 /// A report to the parent, sent as one line of JSON on the node's standard output.
@@ -30,5 +32,6 @@ enum DemoNews: Codable, Hashable, Sendable {
     case counts([Int: Counter.Count])
     /// What the caller of the division was told.
     case divided(String)
+    case spiked(DemoSpike)
     case failed(String)
 }

@@ -19,6 +19,9 @@ struct DemoTests {
         #expect(text.contains("acknowledged updates lost with it: 0\n"))
         #expect(text.contains("its caller is told: trapped: demo/divider trapped in divide(_:by:) on d") == isLinux)
         #expect(text.contains("acknowledged updates lost with its node: 0\ncalls failed: 0\n") == isLinux)
+        #expect(
+            text.contains(#/three times what they can serve.*\nanswers in a second: .*\nrefused, and not executed: /#))
+
         #expect(text.contains("every process runs exactly once"))
         // The progress lines count no process on a node that has ended.
         #expect(text.contains(#/processes on a \d+, c \d+, d \d+\nnode b has left/#), "\(text)")
