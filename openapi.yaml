@@ -1143,6 +1143,15 @@ components:
             memoryBytes: {type: integer}
             storeLag: {type: number, description: The seconds that records wait for the store}
             storeFault: {type: string}
+            overloads:
+              description: Why the node has refused calls in the last 15 seconds
+              type: array
+              items:
+                type: object
+                required: [limit, text]
+                properties:
+                  limit: {type: string, description: "processor, database or process"}
+                  text: {type: string}
             isPartitioned: {type: boolean}
     Time: {type: string, format: date-time}
     HeldState:

@@ -21,6 +21,8 @@ struct EntityCases {
             addKeys(port: port)
             addHotEntity(port: port)
             addCommands(port: port)
+            addOverload(port: port)
+
             addCycles(port: port)
             addBystander(port: port)
             if let count = options.sleepers { addSleepers(count, port: port) }
@@ -82,6 +84,18 @@ struct EntityCases {
             ]) { $1 }
         }
         bars.append(Bar("entities: commands", .rate, .reported, of: "postgres 64"))
+    }
+
+    private mutating func addOverload(port: Int) {
+        add("overload: capacity") { try Keepers(.postgres, database: .empty(on: port)).overload(by: nil) }
+        for percent in [50, 100, 200, 500, 1_000] {
+            let name = "overload: \(percent) %"
+            add(name) { try Keepers(.postgres, database: .empty(on: port)).overload(by: Double(percent) / 100) }
+            bars.append(
+                Bar(
+                    name, .rate, percent < 200 ? .reported : .atLeast(percent < 1_000 ? 0.7 : 0.9),
+                    of: "overload: capacity"))
+        }
     }
 
     private mutating func addWakes(_ way: Keeper.Way, port: Int) {

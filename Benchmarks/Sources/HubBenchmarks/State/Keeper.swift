@@ -61,7 +61,7 @@ struct Keeper: Sendable {
             cluster: ClusterName(words[2]), logger: .quiet)
         let hub = try Hub("bench", on: node) {
             $0.processes = [Tally.self, EntityTally.self, Cart.self, Book.self, Bell.self, Radio.self, Dozer.self]
-            $0.processes.append(Notebook.self)
+            $0.processes += [Notebook.self, Mill.self]
             if words[0] == bystander { $0.processes = [] }
             if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
@@ -104,6 +104,9 @@ struct Keeper: Sendable {
                 let key = "0000-0000-0000-0000-" + String(UInt64.random(in: 1 << 60 ... .max), radix: 16)
                 _ = try await withIdempotencyKey(key, born: Date()) { try await tallies[place].add() }
             }
+        case "mills": return try await measure(numbers) { try await hub[Mill.self, "\($0)"].grind() }
+        case "offer": return await Arrivals().offer(numbers[0], to: hub)
+
         case "gateway": return [Double(try await Commands.serve(hub))]
         case "wake":
             try await callEach(numbers[0], callers: numbers[1]) {
