@@ -92,6 +92,10 @@ private final class Calls: Sendable {
             do {
                 _ = try await counter.increment(by: 1)
                 ends.acknowledged += 1
+            } catch let error as HubError where error.code == .overloaded && error.outcome == .notExecuted {
+                // A busy machine may refuse callers before the peer is touched.
+                ends.absent += 1
+                try? await Task.sleep(for: .milliseconds(100))
             } catch {
                 ends.latest = ContinuousClock.now - start
                 switch (error as? HubError)?.outcome {

@@ -42,7 +42,7 @@ struct PoolPacer: Sendable {
         let wait = max(began.duration(to: now), .microseconds(1))
         let before = allowance
         // It fades, so that a mistake about it does not last.
-        if foreignWait > .zero { foreignWait = min(wait, foreignWait * 15 / 16) }
+        if foreignWait > .zero { foreignWait = min(wait, foreignWait * 31 / 32) }
         let most = min(allowance * 2, hasWaiting ? Limits.roundAdmissions.most : Limits.roundAdmissions.usual)
         let fitting = min(Double(max(1, ahead)) * (limit / wait), Double(most))
         allowance = max(Limits.roundAdmissions.least, Int(fitting.rounded(wait <= limit ? .up : .down)))

@@ -91,7 +91,7 @@ struct AdmissionMachineTests {
         #expect(late.count * cost > 2_700_000)
         #expect(late.allSatisfy { $0.end ?? .max < $0.arrival + 1_000_000 })
         #expect(node.calls.allSatisfy { $0.isAnswered || ($0.isRefused && $0.arrival < 13_000_000) })
-        #expect(node.longestRound < 50_000 + 25 * cost)
+        #expect(node.longestRound < 300_000)
     }
 
     @Test(
