@@ -6,7 +6,7 @@ extension Limits {
     // MARK: Refusing
 
     /// The share of its time that a call may be expected to wait. The rest is for its method and its save.
-    package static let waitingShare = 0.9
+    package static let waitingShare = 0.8
     /// The same while a queue is younger than ``burstTime``, and for a delayed call. Taking a burst in slows the queue
     /// down, so its pace is too low then.
     package static let burstShare = 1.5
