@@ -156,6 +156,10 @@ struct InstancesTests {
                 number += 1
                 later = await failure { try await hub.place("t\(number)", Subject.Script()) }
             }
+            // It tells the instances that it has begun only afterwards.
+            try await eventually {
+                node.instances.state.withLock { $0.starts }.allSatisfy { $0.read { $0.end != nil } }
+            }
             latch.open()
             return (placed, later)
         }
