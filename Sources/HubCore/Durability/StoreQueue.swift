@@ -88,6 +88,8 @@ package struct StoreQueue: Sendable {
 
     /// When to call ``isLate(_:)`` for a write to a shared store.
     package var lateAfter: Duration { pace.lateAfter }
+    /// Whether any record could overtake a late write.
+    package var hasWaiting: Bool { order.count > 0 }
 
     package var isWriting: Bool { lanes.contains(where: \.isWriting) }
     package var unsaved: Int { lanes.reduce(waiting.count + suspects.count) { $0 + $1.batch.count } }

@@ -84,6 +84,7 @@ package struct StorePlan: Sendable {
 
     package var backlog: (unsaved: Int, wait: Duration) { (queue.unsaved, queue.expectedWait) }
     package var lateAfter: Duration { queue.lateAfter }
+    package var hasWaiting: Bool { queue.hasWaiting }
     package mutating func isLate(_ lane: StoreLane) { queue.isLate(lane) }
     package mutating func unwritten(_ key: StoreKey) -> StoreWrite? { queue.unwritten(key) }
 

@@ -30,12 +30,23 @@ final class StoreWriter: Sendable {
         var attempts = StoreLane.allCases.map { _ in UInt64(0) }
         /// Counts the writes that have failed for one process.
         var singleFailures = 0
+        /// When each lane's write under way is late, and whether a timer waits for the first.
+        var lateAt = StoreLane.allCases.map { _ in Instant.distantFuture }
+        var watchesLateness = false
 
         /// - Returns: `false` if it has ended already.
         mutating func end(attempt: UInt64, in lane: StoreLane) -> Bool {
             guard attempts[lane.rawValue] == attempt else { return false }
             attempts[lane.rawValue] += 1
+            lateAt[lane.rawValue] = .distantFuture
             return true
+        }
+
+        /// A write that nothing waits behind needs no timer.
+        mutating func takeLateTime() -> Instant? {
+            guard !watchesLateness, plan.hasWaiting, let time = lateAt.min(), time < .distantFuture else { return nil }
+            watchesLateness = true
+            return time
         }
 
         mutating func takeFlushes(where isOver: (Flush) -> Bool) -> [Flush] {
@@ -112,7 +123,8 @@ final class StoreWriter: Sendable {
     func add(_ write: StoreWrite) { state.withLock { $0.plan.add(write) } }
 
     func proceed() {
-        let lane = state.withLock { $0.plan.laneToBegin() }
+        let (lane, late) = state.withLock { ($0.plan.laneToBegin(), $0.takeLateTime()) }
+        if let late { watchLateness(at: late) }
         show()
         if let lane { begin(lane, patience: patience) }
     }
@@ -228,40 +240,48 @@ final class StoreWriter: Sendable {
     /// - Returns: `nil` if the lane is empty, or another task has taken over.
     private func take(in attempt: Attempt) -> [StoreWrite]? {
         var (ends, flushed, other) = ([Latch](), [Flush](), StoreLane?.none)
+        var late: Instant?
         let batch = state.withLock { state -> [StoreWrite]? in
             guard state.attempts[attempt.lane.rawValue] == attempt.number else { return nil }
             let batch = state.plan.take(in: attempt.lane, at: wall())
             waitNanoseconds.store(state.plan.backlog.wait.wholeNanoseconds, ordering: .relaxed)
             (other, flushed) = (state.plan.laneToBegin(), state.takeWrittenFlushes())
-            if batch == nil { state.attempts[attempt.lane.rawValue] += 1 }
+            if batch == nil {
+                state.attempts[attempt.lane.rawValue] += 1
+            } else if store.isShared, attempt.lane != .side {
+                state.lateAt[attempt.lane.rawValue] = Clock.elapsed().advanced(by: state.plan.lateAfter)
+                late = state.takeLateTime()
+            }
             if !state.queue.isWriting { swap(&ends, &state.ends) }
             return batch
         }
         if batch == nil { deadlines.cancel(attempt.timer) }
+        if let late { watchLateness(at: late) }
         if let other { begin(other, patience: patience) }
         for flush in flushed { flush.done(nil) }
         for end in ends { end.open() }
         return batch
     }
 
-    private func watchLateness(of attempt: Attempt) -> TimerID? {
-        guard store.isShared, attempt.lane != .side else { return nil }
+    private func watchLateness(at time: Instant) {
         let isLate: @Sendable () -> Void = {
-            self.state.withLock {
-                if $0.attempts[attempt.lane.rawValue] == attempt.number { $0.plan.isLate(attempt.lane) }
+            self.state.withLock { state in
+                state.watchesLateness = false
+                for lane in StoreLane.allCases where state.lateAt[lane.rawValue] <= time {
+                    state.lateAt[lane.rawValue] = .distantFuture
+                    state.plan.isLate(lane)
+                }
             }
             self.proceed()
         }
-        return deadlines.add(.action(isLate), at: Clock.elapsed().advanced(by: state.withLock { $0.plan.lateAfter }))
+        _ = deadlines.add(.action(isLate), at: time)
     }
 
     private func work(_ first: Attempt, patience: Duration, in task: TurnHandle) async {
         var (attempt, time) = (first, patience)
         let lane = first.lane
         while let batch = take(in: attempt) {
-            let lateness = watchLateness(of: attempt)
             let (began, result) = (ContinuousClock.now, await write(batch, in: lane))
-            if let lateness { deadlines.cancel(lateness) }
             guard state.withLock({ $0.end(attempt: attempt.number, in: lane) }) else { return }
             deadlines.cancel(attempt.timer)
             let end = ContinuousClock.now
