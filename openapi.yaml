@@ -49,7 +49,7 @@ paths:
       operationId: ready
       description: >-
         A node that finds others by DNS is not ready while it is alone and no name has had an address. Nor is a node
-        that cannot save while a majority of the members can.
+        that has no quorum, or that cannot save while a majority of the members can. The answer says why.
       security: []
       responses:
         "200": {$ref: "#/components/responses/Text"}
@@ -249,6 +249,17 @@ paths:
       tags: [node]
       summary: Lets this node take processes again
       operationId: uncordon
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/cluster/reset-size:
+    post:
+      tags: [node]
+      summary: Makes the members that this node sees the whole cluster, so that they have a quorum
+      operationId: resetSize
+      description: >-
+        Use it only if the missing nodes are gone for good. It answers 409 with `noSize` if all hubs have the partition
+        strategy `sharedStore`.
       responses:
         "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}
@@ -1153,6 +1164,7 @@ components:
                   limit: {type: string, description: "processor, database or process"}
                   text: {type: string}
             isPartitioned: {type: boolean}
+            strangers: {type: array, maxItems: 20, items: {type: string}, description: Nodes that use its store and are no members}
     Time: {type: string, format: date-time}
     HeldState:
       type: object

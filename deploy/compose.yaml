@@ -11,7 +11,7 @@ x-node: &node
     PHUB_SEEDS: a:7946,b:7946,c:7946
     PHUB_CA: /tls/ca.pem
     PHUB_STORE: postgresql://phub@database/phub
-    PHUB_PARTITION: majority:3
+    PHUB_PARTITION: sharedStore
     PGPASSWORD: &password ${DATABASE_PASSWORD:?set it in deploy/.env}
   volumes: ["tls:/tls:ro"]
   read_only: true

@@ -94,7 +94,7 @@ spec:
             - --key=/tls/$(POD_NAME).phub-nodes.key
             - --ca=/tls/ca.pem
             - --admin=0.0.0.0:7980
-            - --partition=majority:3
+            - --partition=sharedStore
           env:
             - name: POD_NAME
               valueFrom:

@@ -3,7 +3,7 @@
 package import ProcessHub
 
 extension NodeConfiguration {
-    package static let partitions = "divergence, majority, majority:NODES, static:NODES or dynamic"
+    package static let partitions = "sharedStore, divergence, majority, majority:NODES, static:NODES or dynamic"
 
     /// The change that the store, ownership, replicas and partition strategy make to the program's own settings.
     ///
@@ -35,6 +35,7 @@ extension NodeConfiguration {
         guard let partition else { return nil }
         let parts = partition.split(separator: ":", omittingEmptySubsequences: false)
         switch (parts.first, parts.count, parts.last.flatMap { Int($0) } ?? 0) {
+        case ("sharedStore", 1, _), ("shared-store", 1, _): return .sharedStore
         case ("divergence", 1, _): return .divergence
         case ("majority", 1, _): return .majority
         case ("dynamic", 1, _): return .dynamicQuorum()

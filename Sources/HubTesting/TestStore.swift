@@ -43,7 +43,16 @@ extension TestCluster {
             throw HubError(misuse: "the hub has no store: pass one to withTestCluster")
         }
         stores.set(condition, on: node)
-        if condition == .working { try await settle() }
+        guard condition == .working else { return }
+        var patience = Patience()
+        while patience.waited < TestTiming.stall,
+            live.contains(where: {
+                $0.phase == .running && stores.condition(on: $0.name) == .working && $0.hub?.awaitsVotes == true
+            })
+        {
+            try await patience.pause()
+        }
+        try await settle()
     }
 }
 

@@ -20,7 +20,8 @@ struct Phub: AsyncParsableCommand {
                 name: "Nodes",
                 subcommands: [
                     NodeCommand.self, NodesCommand.self, TopCommand.self, EventsCommand.self, DrainCommand.self,
-                    CordonCommand.self, UncordonCommand.self, DismissCommand.self, TokenCommand.self,
+                    CordonCommand.self, UncordonCommand.self, DismissCommand.self, ResetSizeCommand.self,
+                    TokenCommand.self,
                     DashboardCommand.self,
                     CertificatesCommand.self,
                 ]),

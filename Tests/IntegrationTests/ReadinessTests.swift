@@ -55,6 +55,32 @@ struct ReadinessTests {
         }
     }
 
+    @Test("a node without a quorum is not ready, says why, and serves once the size is reset")
+    func noQuorum() async throws {
+        try await AdminCluster.run(["a"], configure: { $0.partition = .majority(initialSize: 3) }) { cluster in
+            let answer = try await ask(until: { $0.text.contains("sees 1 of 3") }) {
+                try await cluster.send(.GET, "/ready")
+            }
+            #expect(answer.status == 503)
+            #expect(try await cluster.send(.POST, "/v1/cluster/reset-size").status == 200)
+            try await ask(until: { $0.status == 200 }) { try await cluster.send(.GET, "/ready") }
+        }
+    }
+
+    @Test("a cluster names another that uses its store")
+    func secondCluster() async throws {
+        let store = MemoryStore()
+        try await AdminCluster.run(["a"], configure: { $0.store = store }) { first in
+            try await AdminCluster.run(["x"], configure: { ($0.store, $0.partition) = (store, .sharedStore) }) {
+                second in
+                try await ask(until: { $0.text.contains(#""strangers":["x"]"#) }) {
+                    try await first.send(.GET, "/v1/overview")
+                }
+                #expect(try await second.send(.POST, "/v1/cluster/reset-size").status == 409)
+            }
+        }
+    }
+
     @Test("a node that alone cannot use the store is not ready, and says why")
     func cannotSave() async throws {
         let store = BreakingStore()

@@ -9,7 +9,7 @@ set -euo pipefail
 
 [ $# -ge 2 ] || { echo "usage: dev/nodes/failover.sh PROGRAM ADDRESS [RUNS]" >&2; exit 64; }
 phub=$1 work=$(mktemp -d)
-export PHUB_STORE=$2 PHUB_PARTITION=majority:3
+export PHUB_STORE=$2 PHUB_PARTITION=sharedStore
 declare -A pids
 end_nodes() { kill -9 "${pids[@]}" 2> /dev/null || true; pids=(); }
 trap 'end_nodes; rm -rf "$work"' EXIT

@@ -42,6 +42,8 @@ package struct ShownHealth: Codable, Hashable, Sendable {
     package var isPartitioned: Bool
     /// Why it has lately refused calls. Earlier releases leave it out.
     package var overloads: [Overload]?
+    /// The nodes that use its store, and are no members. Earlier releases leave it out.
+    package var strangers: [String]?
 }
 
 package struct ShownDeadNode: Codable, Hashable, Sendable {

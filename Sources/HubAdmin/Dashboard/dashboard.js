@@ -155,6 +155,7 @@ function hottest({ busiest }) {
 function troubleOf({ isAnswering, health }) {
     if (!isAnswering) return "does not answer: it is stalled, or of an older release";
     if (health.isPartitioned) return "has no quorum and runs no processes";
+    if (health.strangers?.length) return `shares its store with another cluster, or the network is split: ${health.strangers.join(", ")}`;
     if (health.storeFault) return `cannot write to its store: ${health.storeFault}`;
     if (health.overloads?.length) return `refuses calls: ${health.overloads.map(({ text }) => text).join("; ")}`;
     return health.storeLag >= 1 ? `has a store that is ${seconds(health.storeLag)} behind` : null;

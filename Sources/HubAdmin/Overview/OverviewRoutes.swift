@@ -116,7 +116,7 @@ extension ShownNode {
         node.health = report.map {
             ShownHealth(
                 cores: $0.cores, memoryBytes: $0.memoryBytes, storeLag: $0.storeLag, storeFault: $0.storeFault,
-                isPartitioned: $0.isPartitioned, overloads: $0.overloads)
+                isPartitioned: $0.isPartitioned, overloads: $0.overloads, strangers: $0.strangers)
         }
         return node
     }

@@ -15,6 +15,7 @@ struct NodeRoutes: Sendable {
             .get("/ready", isOpen: true) { _ in try ready() },
             .get("/v1/nodes") { .json(await nodes(for: $0.access)) },
             .delete("/v1/nodes/{name}") { try await dismiss($0) },
+            .post("/v1/cluster/reset-size") { try await resetSize($0) },
         ]
             + ["/v1/node", "/v1/nodes/{name}"].flatMap { path -> [AdminRoute] in
                 [
@@ -34,8 +35,11 @@ struct NodeRoutes: Sendable {
         if node.awaitsNameServer {
             throw AdminFault(.serviceUnavailable, "notReady", "the node is alone, and its DNS names have no address")
         }
-        if let why = node.hubs.lazy.compactMap(\.misfit).first {
+        if let why = node.hubs.compactMap(\.misfit).first {
             throw AdminFault(.serviceUnavailable, "notReady", "the node hosts nothing, because \(why)")
+        }
+        if let why = node.hubs.compactMap(\.quorumRefusal).first {
+            throw AdminFault(.serviceUnavailable, "notReady", "the node has no quorum, because \(why)")
         }
         guard node.hubs.allSatisfy(\.isInformed) else {
             throw AdminFault(.serviceUnavailable, "notReady", "the node has not yet synchronized with the members")
@@ -69,6 +73,20 @@ struct NodeRoutes: Sendable {
     private func setCordon(_ isOn: Bool, _ request: AdminRequest) async throws -> Response {
         _ = try await request.body(NoBody.self)
         try await node.setCordon(isOn, of: try member(request))
+        return .json(ChangeAnswer())
+    }
+
+    private func resetSize(_ request: AdminRequest) async throws -> Response {
+        _ = try await request.body(NoBody.self)
+        let hubs = node.hubs.filter { !$0.countsVotes }
+        guard !hubs.isEmpty else {
+            throw AdminFault(
+                .conflict, "noSize", "no hub has a size: under sharedStore, a node stops counting once it has ended")
+        }
+        guard hubs.allSatisfy({ !$0.members.isEmpty }) else {
+            throw AdminFault(.serviceUnavailable, "notReady", "the node is still joining its cluster")
+        }
+        for hub in hubs { hub.resetClusterSize() }
         return .json(ChangeAnswer())
     }
 

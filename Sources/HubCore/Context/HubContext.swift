@@ -83,7 +83,7 @@ struct Intake: Equatable, Sendable {
         case .sought(_, let children), .listed(_, let children), .follows(let children): children.count
         case .signals(let signals, _): signals.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .stranded,
-            .saving, .fitness, .share, .unknown:
+            .saving, .fitness, .votes, .share, .unknown:
             1
         }
     }

@@ -52,6 +52,7 @@ package enum HubNote: Equatable, Sendable {
     case wakeRefused
     case saving(SavingNote)
     indirect case fitness(FitnessNote)
+    indirect case votes(VoteNote)
     /// The child is about to leave this node, or to be taken over by it.
     case redistributed(ChildID, to: NodeName)
     /// A member's load from 0 to 1, and its previous value.

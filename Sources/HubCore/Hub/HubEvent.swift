@@ -84,6 +84,7 @@ package enum HubEvent: Equatable, Sendable {
     case authorityAnswered(AuthorityAnswer)
     case saving(SavingEvent)
     indirect case fitness(FitnessEvent)
+    indirect case votes(VoteEvent)
 
     // MARK: From the distribution strategy
 

@@ -5,6 +5,7 @@
 
 extension HubMachine {
     mutating func watchQuorum(in view: MemberView) {
+        changeVotes { [own = hub.incarnation] in $0.see(view, as: own, at: $1) }
         if hub.quorum.isIdle { return }
         if hub.quorum.see(view, hub.settings.partition, at: hub.now) { leaveToSilent() }
         tellQuorum()
@@ -42,16 +43,30 @@ extension HubMachine {
         for member in view.members where member.name != hub.node { hub.tellCluster(to: member.name) }
     }
 
-    private mutating func tellQuorum() {
+    /// Why this node has no quorum, in words that follow "because"; `nil` if it has one.
+    package var quorumRefusal: String? {
+        guard hub.isPartitioned else { return nil }
+        let (members, least) = (hub.quorum.members, hub.settings.minimumMembers)
+        if !hub.quorum.hasMinimum { return "it sees \(members) members, and minimumMembers is \(least)" }
+        if let votes, votes.decides { return votes.refusal(at: hub.now) }
+        let size = hub.quorum.majoritySize ?? hub.quorum.knownSize
+        return "it sees \(members) of \(size) members: check its seeds and the network, or reset the size"
+    }
+
+    mutating func tellQuorum() {
         if let size = hub.quorum.majoritySize, size != reportedSize {
             reportedSize = size
             hub.step.announce(.sizeChanged(size))
         }
-        guard reportedQuorum != hub.quorum.hasQuorum else { return }
-        reportedQuorum = hub.quorum.hasQuorum
-        hub.step.announce(.quorumChanged(hub.quorum.hasQuorum, members: hub.quorum.members, of: hub.quorum.knownSize))
-        // Another side may have had quorum until now.
-        if hub.quorum.hasQuorum, hub.quorum.missesSilent { leaveToSilent() }
+        if votes?.isUndecided == true { return wasUndecided = true }
+        let hasChanged = exchange(&reportedQuorum, with: hub.quorum.hasQuorum) != reportedQuorum
+        guard exchange(&wasUndecided, with: false) || hasChanged else { return }
+        if hasChanged {
+            hub.step.announce(.quorumChanged(reportedQuorum, members: hub.quorum.members, of: hub.quorum.knownSize))
+            // Another side may have had quorum until now.
+            let mayOverlap = votes.map { !$0.decides || $0.mayOverlap } ?? true
+            if hub.quorum.hasQuorum, hub.quorum.missesSilent, mayOverlap { leaveToSilent() }
+        }
         compareMembers()
         beginSweep()
         requests.wakeOperations(&hub)
@@ -69,7 +84,7 @@ extension HubMachine {
     /// a new node that has yet to reach the members that it was told of.
     mutating func refusesStart(_ place: ItemPlace) -> Bool {
         guard hub.isPartitioned else { return false }
-        if hub.quorum.hasBegun, !hub.registry.isViewPartial {
+        if hub.quorum.hasBegun, !hub.registry.isViewPartial, !wasUndecided {
             acknowledgements.say(.decided(.failed(.partitioned), stamp: .zero), place, &hub)
         }
         return true

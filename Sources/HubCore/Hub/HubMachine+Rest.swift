@@ -8,6 +8,9 @@ extension HubMachine {
     package func unfinishedWork(inView version: UInt64) -> String? {
         guard hub.view?.version == version, isIdle else { return "it is acting on a change" }
         if hub.awaitsVerdict { return "it is comparing its store and its clock with the members'" }
+        if votes?.isUnsettled(at: hub.now) == true {
+            return "it is counting \(hub.quorum.knownSize) votes in the store"
+        }
         if saving.isAside, !saving.isFailing { return "it is about to take processes again" }
         if !hub.shares.isAtRest, !hub.isHalted { return "members are exchanging their shares" }
         if let child = hosting.rivals.keys.min() { return "a state of \(child) waits to be merged" }

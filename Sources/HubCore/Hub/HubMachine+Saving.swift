@@ -6,7 +6,6 @@ extension HubMachine {
     mutating func take(_ event: SavingEvent) {
         switch event {
         case .doubted: saving.doubt()
-        case .probed(let isSaved): probed(isSaved: isSaved)
         }
         savingDue()
     }
@@ -24,7 +23,11 @@ extension HubMachine {
         if let report { for member in others { hub.step.send(.saving(report), to: member) } }
         showStanding()
         guard probes else { return }
-        if hub.settings.sharesStore { hub.step.tell(.saving(.probe)) } else { probed(isSaved: true) }
+        if hub.settings.sharesStore { watchVotes { $0.hurry(at: $1) } } else { probed(isSaved: true) }
+    }
+
+    mutating func renewedVote(isSaved: Bool) {
+        if saving.isProbing { probed(isSaved: isSaved) } else if !isSaved { saving.doubt() }
     }
 
     private var otherMembers: [NodeName] {

@@ -59,10 +59,15 @@ extension HubMachine {
     mutating func renew(_ incarnation: Incarnation) {
         hub.incarnation = incarnation
         hub.registry.renew(incarnation, at: hub.now, into: &hub.step.actions)
-        // An authority's grants stay valid, so no other node can have taken those children over.
-        if hub.settings.authority == .local { hub.runBegan = hub.registry.mint(at: hub.now) }
+        doubtInstances()
         // The members come back into view one by one, and a majority of them may lack a child's host and its replicas.
         delayFailovers(by: Limits.failoverAfterRejoin)
+    }
+
+    /// Makes each instance compare its state with the copies, under a new epoch, before it goes on.
+    mutating func doubtInstances() {
+        // An authority's grants stay valid, so no other node can have taken those children over.
+        if hub.settings.authority == .local { hub.runBegan = hub.registry.mint(at: hub.now) }
     }
 
     private mutating func delayFailovers(by time: Duration) {

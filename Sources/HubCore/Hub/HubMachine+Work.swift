@@ -53,7 +53,7 @@ extension HubMachine {
         act()
         record()
         // Publish the received rows before reporting `informed`.
-        if !isInformed, !hub.registry.hasDirty, hub.hasHeard() { tellInformed(true) }
+        if !isInformed, !hub.registry.hasDirty, !wasUndecided, hub.hasHeard() { tellInformed(true) }
         tellSettled()
         if !expectsMore { endDrainIfDone() }
     }
@@ -139,7 +139,7 @@ extension HubMachine {
         case .follows(let children): listing.follows.heard(children, from: next.node, &hub)
         case .signals(let signals, let stamp): listing.follows.heard(signals, stamp, from: next.node, &hub)
         case .record(let message): hub.heardFromOlderHost(message)
-        case .copy, .fitness, .unknown: break  // they never wait here
+        case .copy, .fitness, .votes, .unknown: break  // they never wait here
         }
         return true
     }
@@ -181,6 +181,7 @@ extension HubMachine {
         trapsDue()
         savingDue()
         if let due = fitness?.nextTick, due <= hub.now { watchFitness { $0.round(at: $1) } }
+        if let due = votes?.nextTick, due <= hub.now { watchVotes { $0.proceed(at: $1) } }
         hub.registry.timePassed(at: hub.now, into: &hub.step.actions)
         act()
         var done = 0

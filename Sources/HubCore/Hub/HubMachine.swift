@@ -27,6 +27,8 @@ package struct HubMachine: Machine, Equatable {
     var listing = Listing()
     var saving: SavingWatch
     var fitness: FitnessWatch?
+    /// `nil` without a shared store.
+    var votes: VoteWatch?
     /// What a shared store had, until it is known to be the members' store.
     var recalled: DesiredRecords?
     /// Since when each child has had no instance, of those that this node is to start.
@@ -40,6 +42,8 @@ package struct HubMachine: Machine, Equatable {
     var isInformed = false
     /// The last value reported by ``HubNote/quorumChanged(_:members:of:)``. Until then, callers assume quorum.
     var reportedQuorum = true
+    /// A new node has withheld its lack of a quorum, because the votes had yet to be counted.
+    var wasUndecided = false
     var reportedSize: Int?
     /// The shared store did not take the last probe.
     var hasProbeFailed = false
@@ -68,6 +72,10 @@ package struct HubMachine: Machine, Equatable {
         hosting = Hosting(parallelStarts: settings.parallelStarts, parallelMoves: settings.parallelMoves)
         saving = SavingWatch(node: node, returnsAfter: Limits.wellBeforeReturn * settings.distance)
         fitness = settings.fitness.map { FitnessWatch(node: node, run: seed, $0) }
+        guard settings.sharesStore else { return }
+        votes = VoteWatch(
+            Vote(run: seed, node: node, incarnation: incarnation), decides: settings.partition is SharedStoreQuorum,
+            distance: settings.distance)
     }
 
     package static var timePassed: HubEvent { .timePassed }
@@ -84,6 +92,7 @@ package struct HubMachine: Machine, Equatable {
         Instant.lower(&next, to: hub.traps.nextTick)
         Instant.lower(&next, to: saving.nextTick)
         Instant.lower(&next, to: fitness?.nextTick)
+        Instant.lower(&next, to: votes?.nextTick)
         Instant.lower(&next, to: hosting.withheld.first?.until)
         return next
     }
@@ -116,6 +125,8 @@ package struct HubMachine: Machine, Equatable {
         case .viewChanged(let view): see(view)
         case .linkUp(let node, let incarnation): linked(node, incarnation)
         case .received(.fitness(let message), let node, _): watchFitness { $0.hear(message, from: node, at: $1) }
+        case .received(.votes(let message), let node, let incarnation):
+            watchVotes { $0.hear(message, from: node, incarnation, at: $1) }
         case .received(let message, let node, let incarnation): hub.enqueue(message, from: node, incarnation)
         case .drainAsked(let deadline): beginDrain(deadline)
         case .emptyAsked(let deadline): beginEmptying(deadline)
@@ -172,6 +183,7 @@ package struct HubMachine: Machine, Equatable {
         case .traps(let event): take(event)
         case .saving(let event): take(event)
         case .fitness(let event): take(event)
+        case .votes(let event): watchVotes { $0.take(event, at: $1) }
         case .authorityAnswered(let answer): authority(answer)
         case .placed(let reason, let answer): placed(reason, answer)
         case .loadMeasured(let load): placer.measured(load, children: hosting.children.count, &hub)

@@ -21,6 +21,7 @@ package enum HubMessage: Equatable, Sendable {
     case stranded(Bool)
     case saving(SavingReport)
     indirect case fitness(FitnessMessage)
+    indirect case votes(VoteMessage)
     /// Asks which of these children are desired.
     case sought(UInt64, [ChildID])
     /// Those of them that are.

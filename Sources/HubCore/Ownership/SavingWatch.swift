@@ -15,13 +15,10 @@ package enum SavingReport: UInt8, Equatable, Sendable {
 package enum SavingEvent: Equatable, Sendable {
     /// A request to the shared store has failed or is late.
     case doubted
-    /// The answer to ``SavingNote/probe``.
-    case probed(isSaved: Bool)
+
 }
 
 package enum SavingNote: Equatable, Sendable {
-    /// Write ``StoreWrite/probe`` past the store's queue, and answer within ``Limits/storeProbe``.
-    case probe
     /// This node has stepped aside, or has returned.
     case steppedAside(Bool)
     /// Whether nothing on this node should wait for the store, because the node has stepped aside and still cannot save.
@@ -30,8 +27,8 @@ package enum SavingNote: Equatable, Sendable {
 
 /// Decides whether this node steps aside, because it cannot save while a majority of the members can.
 ///
-/// A node in doubt writes a probe. While its probes fail it tells the members, and each answers with a probe of its own.
-/// A slow or absent database therefore gives nobody a majority. Nothing is written or sent while all is well.
+/// A node in doubt renews its ``Vote`` at once, as a *probe*. While its probes fail it tells the members, and each
+/// answers with a probe of its own. A slow or absent database therefore gives nobody a majority.
 ///
 /// No state is safe or unsafe because of this. It only decides which nodes get processes.
 package struct SavingWatch: Equatable, Sendable {
@@ -74,6 +71,8 @@ package struct SavingWatch: Equatable, Sendable {
 
     /// Whether the last probe has failed.
     package var isFailing: Bool { phase == .failing || phase == .aside(wellSince: nil) }
+
+    var isProbing: Bool { probeBegan != nil }
 
     /// When ``round(among:at:)`` is due.
     package var nextTick: Instant? {

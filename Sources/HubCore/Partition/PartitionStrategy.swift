@@ -4,7 +4,7 @@
 ///
 /// A strategy must be pure, fast and the same on all members. Every node calls it when the members change, and before
 /// starting or taking over children. The built-in strategies are ``divergence``, ``staticQuorum(_:confirmAtStart:)``,
-/// ``dynamicQuorum(percent:threshold:)`` and ``majority``.
+/// ``dynamicQuorum(percent:threshold:)``, ``majority`` and ``sharedStore``.
 ///
 /// ```swift
 /// struct BesideDatabase: PartitionStrategy {
@@ -25,7 +25,7 @@ public protocol PartitionStrategy: Sendable {
     var takeoverMargin: Duration { get }
 
     /// Returns whether this side may run children. Called when members are lost or return. A member that leaves
-    /// gracefully never causes a loss of quorum.
+    /// gracefully never costs a custom strategy its quorum.
     func hasQuorum(in view: ClusterView) -> Bool
 }
 

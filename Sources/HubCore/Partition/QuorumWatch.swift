@@ -2,7 +2,7 @@
 
 /// Follows the settled views of a node, and says whether its side of the cluster may run children.
 ///
-/// Only a lost member can cause a loss of quorum. Joins and graceful leaves cannot. Under ``MajorityQuorum``, a leave
+/// While no member is missing, joins and graceful leaves never cost the quorum. Under ``MajorityQuorum``, a leave
 /// shrinks the cluster only if a majority saw it: otherwise a minority could become a majority by restarting its nodes.
 package struct QuorumWatch: Equatable, Sendable {
     private struct Present: Equatable {
@@ -33,6 +33,10 @@ package struct QuorumWatch: Equatable, Sendable {
     private var present: [Present] = []
     private var missing: [Missing] = []
     private var size: Int
+    /// The size before the leaves that came while members were missing, or zero. Joins undo such leaves.
+    private var fullSize = 0
+    /// What the votes in the store say, if they decide.
+    private var verdict: Bool?
     /// Graceful leaves since the last reset. The node with the higher count has the more recent size.
     private var leaves = 0
     /// The stamp of the last manual size reset, or zero.
@@ -54,11 +58,13 @@ package struct QuorumWatch: Equatable, Sendable {
     /// Whether no quorum is required, so no cluster news needs to be sent.
     package var isIdle: Bool { !isNeeded }
     package var members: Int { present.count }
+
+    var hasMinimum: Bool { hasBegun || present.count >= minimumMembers }
     /// The peak number of members, minus those that left gracefully.
     package var knownSize: Int { size }
 
     /// The size of which a side needs more than half; `nil` under any other strategy than ``MajorityQuorum``.
-    var majoritySize: Int? { majority.map { $0.tracksGrowth ? size : min(size, max(1, $0.initialSize)) } }
+    var majoritySize: Int? { majority == nil ? nil : counted(size) }
 
     /// Whether any missing member may still be running children.
     package var missesSilent: Bool { missing.contains(where: \.isSilent) }
@@ -84,39 +90,62 @@ package struct QuorumWatch: Equatable, Sendable {
         missing.removeAll { view.contains($0.name) }
         missing.removeFirst(max(0, missing.count - Limits.lostMembers))
         recentLeaves.removeAll { $0.until <= now }
-        if left > 0, hasQuorum || majority == nil {
-            if majority?.tracksGrowth == true {
-                let until = now.advanced(by: Limits.silenceNoticed)
-                recentLeaves.append(RecentLeave(count: left, sizeBefore: size, witnesses: before, until: until))
-            }
-            size -= left
-            leaves += left
-            // Cap the size so that the remaining members keep quorum when it is next evaluated.
-            if hasQuorum { size = min(size, 2 * (present.count + lost) - 1) }
-        }
+        var isOutnumbered = false
+        if left > 0, hasQuorum || majority == nil { isOutnumbered = !shrink(by: left, of: before, lost: lost, at: now) }
         loseWitnesses(silent)
+        if present.count > before - left - lost { size = max(size, min(fullSize, 2 * present.count - 1)) }
         size = max(size, present.count, 1)
-        if lost > 0 || !hasQuorum { judge(view.node, view.members, strategy, at: now) }
+        if missing.isEmpty || present.count >= fullSize { fullSize = 0 }
+        if lost > 0 || !hasQuorum || isOutnumbered || verdict != nil { judge(in: view, strategy, at: now) }
         return silent > 0
+    }
+
+    /// Takes what ``VoteWatch`` says. The size is for members that still count by themselves.
+    mutating func follow(serves: Bool, votes: Int) {
+        verdict = serves
+        size = max(1, votes, present.count)
+    }
+
+    /// - Returns: `false` if those that left could make a majority of the silent members, by restarting beside them.
+    private mutating func shrink(by left: Int, of before: Int, lost: Int, at now: Instant) -> Bool {
+        let remaining = present.count + lost
+        if majority != nil, before < size { fullSize = max(fullSize, size) }
+        let mayBeSplit = fullSize > 0 && missesSilent
+        if mayBeSplit, remaining * 2 < counted(fullSize) {
+            size = max(size, fullSize)
+            return false
+        }
+        if majority?.tracksGrowth == true {
+            let until = now.advanced(by: Limits.silenceNoticed)
+            recentLeaves.append(RecentLeave(count: left, sizeBefore: size, witnesses: before, until: until))
+        }
+        if !mayBeSplit { size -= left }
+        leaves += left
+        // The remaining members keep their quorum when it is next evaluated.
+        if hasQuorum { size = min(size, 2 * remaining - 1) }
+        return true
+    }
+
+    private func counted(_ size: Int) -> Int {
+        guard let majority, !majority.tracksGrowth else { return size }
+        return min(size, max(1, majority.initialSize))
     }
 
     /// Takes back the leaves that no majority saw.
     private mutating func loseWitnesses(_ count: Int) {
         for place in recentLeaves.indices.reversed() {
             recentLeaves[place].witnesses -= count
+            if count > 0 { fullSize = max(fullSize, recentLeaves[place].sizeBefore) }
             guard recentLeaves[place].witnesses * 2 <= recentLeaves[place].sizeBefore else { continue }
             let leave = recentLeaves.remove(at: place)
             (size, leaves) = (max(size, leave.sizeBefore), max(0, leaves - leave.count))
         }
     }
 
-    private mutating func judge(
-        _ node: NodeName, _ members: [Member], _ strategy: any PartitionStrategy, at now: Instant
-    ) {
-        let isWhole = hasBegun || members.count >= minimumMembers
+    mutating func judge(in view: MemberView, _ strategy: any PartitionStrategy, at now: Instant) {
         let lost = missing.map { ClusterView.Loss(name: $0.name, age: $0.since.duration(to: since ?? now)) }
-        hasQuorum =
-            isWhole && strategy.hasQuorum(in: ClusterView(node: node, members: members, size: size, lost: lost))
+        let cluster = ClusterView(node: view.node, members: view.members, size: size, lost: lost)
+        hasQuorum = hasMinimum && verdict ?? strategy.hasQuorum(in: cluster)
         if hasQuorum { hasBegun = true }
         since = hasQuorum ? nil : since ?? now
     }
@@ -162,7 +191,7 @@ extension QuorumWatch {
             size = max(size, news.size)
         }
         size = max(1, present.count, min(size, Limits.clusterSize))
-        if news.reset > reset { (missing, recentLeaves) = ([], []) }
+        if news.reset > reset { (missing, recentLeaves, fullSize) = ([], [], 0) }
         reset = news.reset
         hasBegun = hasBegun || news.hasBegun
         for loss in news.lost.prefix(Limits.lostMembers) where missing.count < Limits.lostMembers {
@@ -172,7 +201,7 @@ extension QuorumWatch {
             missing.append(Missing(name: loss.name, since: (since ?? now).advanced(by: .zero - loss.age)))
         }
         guard let view, old != (reset, size, missing.count, hasBegun) else { return }
-        judge(view.node, view.members, strategy, at: now)
+        judge(in: view, strategy, at: now)
     }
 
     /// Sets the size to the current member count and clears the missing members, on an operator's request.
@@ -182,6 +211,7 @@ extension QuorumWatch {
         guard isNeeded else { return }
         (reset, size, leaves, missing, hasBegun) = (stamp, max(1, present.count), 0, [], true)
         recentLeaves = []
-        judge(view.node, view.members, strategy, at: now)
+        fullSize = 0
+        judge(in: view, strategy, at: now)
     }
 }

@@ -70,6 +70,15 @@ public struct MajorityQuorum: PartitionStrategy, Hashable {
     }
 }
 
+/// A strategy that lets the hub's shared store decide, so that the cluster needs no size.
+public struct SharedStoreQuorum: PartitionStrategy, Hashable {
+    /// Creates the strategy that `.sharedStore` returns.
+    public init() {}
+
+    /// Returns whether this side has more than half of the cluster size. A hub does not call it, and asks its store.
+    public func hasQuorum(in view: ClusterView) -> Bool { view.members.count > view.size / 2 }
+}
+
 // MARK: - Short names
 
 extension PartitionStrategy where Self == Divergence {
@@ -113,4 +122,10 @@ extension PartitionStrategy where Self == MajorityQuorum {
     public static func majority(initialSize: Int, tracksGrowth: Bool = true) -> MajorityQuorum {
         MajorityQuorum(initialSize: initialSize, tracksGrowth: tracksGrowth)
     }
+}
+
+extension PartitionStrategy where Self == SharedStoreQuorum {
+    /// Requires most of the members that still reach the hub's shared store. Nodes that have crashed soon stop counting,
+    /// so any survivor serves. The hub needs a store that all nodes share.
+    public static var sharedStore: SharedStoreQuorum { SharedStoreQuorum() }
 }

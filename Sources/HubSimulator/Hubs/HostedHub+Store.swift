@@ -73,7 +73,7 @@ extension HostedHub {
     var isStoreAway: Bool { now.nanoseconds < storeOutage.until || plannedOutage != nil }
 
     /// How long a request takes. During an outage the store fails, or hangs until it is back or the limit has passed.
-    private func storeTime(within limit: Duration) -> (time: Time, succeeds: Bool) {
+    func storeTime(within limit: Duration) -> (time: Time, succeeds: Bool) {
         if let outage = plannedOutage {
             world.marks.reach(.record(.outage))
             let left = outage.times.upperBound - world.now + .milliseconds(10)
@@ -100,12 +100,6 @@ extension HostedHub {
 
     func perform(_ note: SavingNote) {
         switch note {
-        case .probe:
-            askDatabase(within: Limits.storeProbe) {
-                $0.post(.saving(.probed(isSaved: true)))
-            } orElse: {
-                $0.post(.saving(.probed(isSaved: false)))
-            }
         case .storeAway(let isAway): tell(.storeAway(isAway))
         case .steppedAside(let isAside):
             hasSteppedAside = isAside

@@ -98,6 +98,7 @@ final class HostedHub: MachineHolder {
 
     /// An independent quorum count, if the hub needs quorum.
     @exclusivity(unchecked) var side: SideBook?
+    @exclusivity(unchecked) var voter: SimulatedVoter
     @exclusivity(unchecked) var isPartitioned = false
 
     /// Claims pending at the slow authority.
@@ -128,6 +129,7 @@ final class HostedHub: MachineHolder {
         storePlan = StorePlan(isShared: isShared, marks: isShared ? WriteMarks(run: seed) : nil)
         storeChance = Chance.disks.stream(of: seed)
         side = SideBook(settings.partition)
+        voter = SimulatedVoter(chance: Chance.sides.stream(of: seed))
         load = BatchLoad(nodes: world.plan.nodes)
         looksAtTimersFirst = world.meddler?.looksAtHubTimersFirst == true
         chance = SeededGenerator(seed: seed)
@@ -287,6 +289,7 @@ extension HostedHub {
         case .signalled(let child, let signal): change(feedOf: child) { [now] in $0.signalled(signal, at: now) }
         case .saving(let note): perform(note)
         case .fitness(let note): perform(note)
+        case .votes(let note): perform(note)
         case .sharesUnanswered(let members): checkSilence(of: members)
         case .quorumChanged(let hasQuorum, _, _):
             isPartitioned = !hasQuorum

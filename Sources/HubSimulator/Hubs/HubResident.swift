@@ -168,6 +168,7 @@ extension HubResident {
         leavesAt = nil
         for hub in hubs {
             hub.endLease()
+            hub.withdrawVote()
             world.forget(hub)
         }
         hubs = []

@@ -15,8 +15,8 @@ final class HubWorld {
     @exclusivity(unchecked) var isCalm = false
     /// No fault is active.
     @exclusivity(unchecked) var isQuiet = false
-    /// The incarnations that some node has seen leave gracefully.
-    var leavers: Set<Incarnation> = []
+    /// Whether any node has seen another leave gracefully.
+    var hasLeavers = false
     /// An operator has reset the cluster size.
     @exclusivity(unchecked) var areSidesSet = false
     /// Callers ask for nothing more.
@@ -52,6 +52,7 @@ final class HubWorld {
     @exclusivity(unchecked) var stops = StopBook()
     @exclusivity(unchecked) var activities = ActivityLedger()
     @exclusivity(unchecked) var lives = LifeBook()
+    @exclusivity(unchecked) var service = ServiceBook()
     /// `nil` in a world without time limits.
     @exclusivity(unchecked) var liveness: LivenessBook?
     /// The calls that do not change their process's state.
@@ -89,7 +90,7 @@ final class HubWorld {
         areChildrenKept =
             plan.profile == .moves || plan.profile?.keepsState == true
             || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end })
-        (isRecommended, hasStops) = (plan.profile == .recommended, plan.conditions.hubs.hasStops)
+        (isRecommended, hasStops) = (plan.profile?.isProduction == true, plan.conditions.hubs.hasStops)
         losesNothing = plan.profile?.keepsState == true && (plan.nodes > 2 || plan.conditions.hubs.store == .shared)
         liveness = isRecommended ? LivenessBook(plan) : nil
     }
@@ -156,6 +157,10 @@ final class HubWorld {
             barriers.isCut(from: other.seat, to: hub.seat, at: now) && other.places.keys.contains { $0.child == child }
         }
         if isSecond { doubledUntil[HubChild(hub: hub.id, child: child)] = now + .seconds(20) }
+    }
+
+    func isCut(from one: HostedHub, to other: HostedHub) -> Bool {
+        barriers.isCut(from: one.seat, to: other.seat, at: now)
     }
 
     /// Whether two new hubs run children without knowing of each other.

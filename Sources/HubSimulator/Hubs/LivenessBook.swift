@@ -115,6 +115,7 @@ extension HubWorld {
     /// Looks in the database for what is overdue.
     func audit(at time: Time) {
         now = time
+        auditService()
         guard let hub = hubs(of: Self.name(0)).first, let faultsEnd = liveness?.faultsEnd, faultsEnd < now else {
             return
         }

@@ -2,14 +2,13 @@
 
 internal import HubCore
 
-/// Tracks quorum independently of the machine, from the largest view that the node has seen.
+/// Says when a node cannot have a quorum, from the largest view that it has seen and from what really runs.
 struct SideBook {
     /// The static quorum size, or `nil` for a majority.
     private let enough: Int?
     private var members: [Member] = []
-    /// The members that it has lost from sight, and that `most` still counts.
-    private var missing: [Member] = []
-    private var most = 0
+    /// The runs in the largest view, by their nodes. A node that is seen again has its latest run here.
+    private var met: [NodeName: Int] = [:]
     /// Whether the last event was a message that has had no effects yet.
     var hasMessages = false
 
@@ -22,24 +21,27 @@ struct SideBook {
         }
     }
 
-    /// Stops counting members that left gracefully or are known to be permanently gone.
-    ///
-    /// - Returns: those that this view shows to have left.
-    mutating func see(_ view: MemberView) -> [Incarnation] {
-        let left = members.filter { !view.contains($0.name) && view.departure(of: $0.name, $0.incarnation) == .left }
-        // A leave still counts after its node has returned, until the cluster has been whole again.
-        let isCounted = left.isEmpty && view.members.count < most
-        missing = isCounted ? (missing + members).filter { view[$0.name]?.incarnation != $0.incarnation } : []
+    mutating func see(_ view: MemberView, on hub: HostedHub) {
+        if members.contains(where: { view.departure(of: $0.name, $0.incarnation) == .left }) {
+            hub.world.hasLeavers = true
+        }
         members = view.members
-        most = left.isEmpty ? max(most, members.count) : members.count
-        return left.map(\.incarnation)
+        let isLargest = members.count >= met.count
+        if isLargest { met = [:] }
+        let running = hub.world.hubs(of: hub.id)
+        for member in members where isLargest || met[member.name] != nil {
+            met[member.name] = running.first { $0.node.incarnation == member.incarnation }?.runNumber ?? 0
+        }
     }
 
-    /// - Parameter left: the members that any node has seen leave, of which it may have told this one.
-    func lacksQuorum(without left: Set<Incarnation>) -> Bool {
-        let most = most - missing.count { left.contains($0.incarnation) }
-        guard let enough else { return members.count * 2 <= most }
-        return members.count < min(enough, most)
+    /// Whoever has left, a side has no majority while more of its former members run without it.
+    func lacksQuorum(on hub: HostedHub) -> Bool {
+        guard hub.world.hasLeavers else { return members.count < min(enough ?? met.count / 2 + 1, met.count) }
+        guard enough == nil, members.count * 2 < met.count else { return false }
+        let outside = hub.world.hubs(of: hub.id).count { other in
+            met[other.name] == other.runNumber && !members.contains { $0.name == other.name }
+        }
+        return outside > members.count
     }
 }
 
@@ -54,10 +56,10 @@ extension HostedHub {
     func checkSide(after event: HubEvent, _ effects: ArraySlice<HubEffect>) {
         if world.areSidesSet { return }
         // The effects of an event include those of the messages just before it, which came while there was a quorum.
-        let mayStart = side?.hasMessages == true && side?.lacksQuorum(without: world.leavers) == false
+        let mayStart = side?.hasMessages == true && side?.lacksQuorum(on: self) == false
         if case .received = event { side?.hasMessages = effects.isEmpty } else { side?.hasMessages = false }
-        if case .viewChanged(let view) = event { world.leavers.formUnion(side?.see(view) ?? []) }
-        guard !mayStart, side?.lacksQuorum(without: world.leavers) ?? false else { return }
+        if case .viewChanged(let view) = event { side?.see(view, on: self) }
+        guard !mayStart, side?.lacksQuorum(on: self) ?? false else { return }
         for effect in effects {
             switch effect {
             case .startInstances(let orders):

@@ -22,6 +22,9 @@ final class SimulatedStore {
     var fences: [ChildID: Epoch] = [:]
     private(set) var marks: [ChildID: [UInt8]] = [:]
     var asides: [String: [UInt8]] = [:]
+    /// By run, and what they were at earlier times.
+    var votes: [UInt64: Vote] = [:]
+    var earlierVotes: [(time: Time, votes: [UInt64: Vote])] = []
     /// The pieces of journals, and the hints of sleepers.
     var parts: [StoreKey: Record] = [:]
     /// The hints among the parts, decoded.

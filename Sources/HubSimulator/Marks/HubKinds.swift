@@ -45,7 +45,7 @@ extension HubEvent {
         case .instanceOutranked: .instanceOutranked
         case .instanceOutdated: .instanceOutdated
         case .instanceFenced: .instanceFenced
-        case .authorityAnswered, .saving, .fitness: .authorityAnswered
+        case .authorityAnswered, .saving, .fitness, .votes: .authorityAnswered
         case .placed, .loadMeasured: .placed
         }
     }
@@ -118,7 +118,7 @@ extension HubMessage {
         case .sought: .sought
         case .listed: .listed
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
-        case .load, .declares, .stranded, .saving, .fitness, .share, .follows, .signals, .unknown: nil
+        case .load, .declares, .stranded, .saving, .fitness, .votes, .share, .follows, .signals, .unknown: nil
         case .traps: nil  // No simulated process traps.
         case .copy, .record: nil  // They have marks of their own.
         }
@@ -178,7 +178,7 @@ extension HubNote {
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
         case .loadSeen, .undeclared: nil
         case .traps: nil  // No simulated process traps.
-        case .saving, .fitness, .sharesUnanswered, .wakeRefused, .erased, .signalled: nil
+        case .saving, .fitness, .votes, .sharesUnanswered, .wakeRefused, .erased, .signalled: nil
         case .childMoved: .childMoved
         case .moveFailed: .moveFailed
         case .moveDeferred: nil

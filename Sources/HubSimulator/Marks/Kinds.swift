@@ -170,7 +170,7 @@ extension Fault {
         case .find: .find
         case .startHub: .startHub
         case .stopHub: .stopHub
-        case .heal, .healAll, .resume, .copyDisk, .outage, .rush: nil
+        case .heal, .healAll, .resume, .copyDisk, .outage, .rush, .rewindVotes: nil
         }
     }
 }

@@ -8,7 +8,11 @@ enum ConditionsMaker {
         var chance = Chance.conditions.stream(of: seed)
         var conditions = Conditions()
         drawNetwork(&conditions, &chance)
-        if profile == .recommended { return RecommendedMaker.conditions(on: conditions, of: seed, nodes: nodes) }
+        if profile?.isProduction == true {
+            conditions = RecommendedMaker.conditions(on: conditions, of: seed)
+            if profile == .majority { conditions.hubs.setup.partition = .majority(initialSize: nodes) }
+            return conditions
+        }
         conditions.seeds = chance.pick(Conditions.Seeds.allCases)
         conditions.startSpread = .milliseconds(chance.pick([0, 200, 1_000, 4_000]))
         conditions.skewPerMillion = chance.pick([0, 100, 10_000])

@@ -32,6 +32,8 @@ package enum Fault: Hashable, Sendable {
     case outage(Int?, hangs: Bool, for: Time)
     /// Calls take much processor time, and users make several times as many as the nodes can serve.
     case rush(for: Time)
+    /// The votes in the shared database go back by this time.
+    case rewindVotes(by: Time)
     /// The wall clock of a node is moved.
     case jump(Int, byMilliseconds: Int64)
     case drain(Int)

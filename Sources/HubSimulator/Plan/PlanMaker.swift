@@ -65,7 +65,7 @@ package struct PlanMaker {
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
-            case .overlaps, .recommended, .activities, .overload: []
+            case .overlaps, .recommended, .majority, .activities, .overload: []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
@@ -82,7 +82,7 @@ package struct PlanMaker {
 
     private mutating func draw() {
         if plan.profile == .overlaps { return plan.faults = OverlapMaker.faults(of: plan, chance) }
-        if plan.profile == .recommended { return plan.faults = RecommendedMaker.faults(of: plan, chance) }
+        if plan.profile?.isProduction == true { return plan.faults = RecommendedMaker.faults(of: plan, chance) }
         if plan.conditions.hubs.isOrderly { return drawDeploy() }
         if plan.profile?.keepsState == true { return drawOneAtATime() }
         if plan.nodes > 2, chance.below(4) == 0 { plan.absent = [chance.index(below: plan.nodes)] }

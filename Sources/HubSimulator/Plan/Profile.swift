@@ -47,6 +47,8 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// The setup of the manual's *Going to production*, with all that entities do. Faults overlap, the database fails
     /// too, and calls, timers, sends and expiries have time limits. In some worlds nodes only join, drain and leave.
     case recommended
+    /// As `recommended`, but under `.majority`, and without the faults that only `.sharedStore` survives.
+    case majority
     /// As `recommended` for odd seeds and as `stops` for even ones, with activities that are slow, fail and are cancelled.
     case activities
     /// As `recommended`, and each episode begins with a rush of several times the calls that the nodes can serve.
@@ -54,8 +56,10 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
 
     /// Whether its children have synchronous copies, and recover between their troubles.
     var keepsState: Bool {
-        [.copies, .stores, .forks, .records, .splits, .overlaps, .stops, .entities, .recommended].contains(self)
+        [.copies, .stores, .forks, .records, .splits, .overlaps, .stops, .entities].contains(self) || isProduction
     }
+
+    var isProduction: Bool { self == .recommended || self == .majority }
 }
 
 /// All inputs of a run.

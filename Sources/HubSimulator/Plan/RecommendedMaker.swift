@@ -8,6 +8,7 @@ struct RecommendedMaker {
     private enum Trouble {
         case crash, vanish, pause, hiccup, isolation, minority, oneWay, brokenLink, leave
         case shortOutage, longOutage, ownOutage, coldStart
+        case soleSurvivor, outlivedMajority, sideWithoutStore, stranger, rewind
     }
 
     private static let troubles: [Trouble] = [
@@ -15,18 +16,23 @@ struct RecommendedMaker {
         .brokenLink, .leave, .leave, .shortOutage, .shortOutage, .longOutage, .ownOutage, .ownOutage, .coldStart,
     ]
 
+    private static let troublesOfVotes: [Trouble] = [
+        .soleSurvivor, .outlivedMajority, .sideWithoutStore, .stranger, .rewind,
+    ]
+
+    private let troubles: [Trouble]
     private let nodes: Int
     private var chance: SeededGenerator
     private var faults: [Planned] = []
 
     /// The configuration has only what the manual sets. Even seeds add the authority, and every third has no fault.
-    static func conditions(on network: Conditions, of seed: UInt64, nodes: Int) -> Conditions {
+    static func conditions(on network: Conditions, of seed: UInt64) -> Conditions {
         var (conditions, chance) = (network, Chance.hubs.stream(of: seed))
         (conditions.delay, conditions.jitter) = (min(network.delay, 2_000_000), min(network.jitter, 4_000_000))
         (conditions.seeds, conditions.callers, conditions.skewPerMillion) = (.all, 1, 100)
         var hubs = HubConditions()
         (hubs.store, hubs.setup.storeReadsInWrites) = (.shared, true)
-        hubs.setup.partition = .majority(initialSize: nodes)
+        hubs.setup.partition = .sharedStore
         hubs.leaseTime = seed % 2 == 0 ? .seconds(10) : nil
         (hubs.hasEntities, hubs.hasRecords, hubs.hasStops, hubs.isOrderly) = (true, true, true, seed % 3 == 0)
         hubs.idle = chance.pick([.milliseconds(300), .seconds(1), .seconds(3), Limits.entityIdle])
@@ -38,7 +44,8 @@ struct RecommendedMaker {
     }
 
     static func faults(of plan: Plan, _ chance: SeededGenerator) -> [Planned] {
-        var maker = RecommendedMaker(nodes: plan.nodes, chance: chance)
+        let troubles = troubles + (plan.profile == .majority ? [] : troublesOfVotes + troublesOfVotes)
+        var maker = RecommendedMaker(troubles: troubles, nodes: plan.nodes, chance: chance)
         maker.draw(
             until: plan.duration, isOrderly: plan.conditions.hubs.isOrderly, hasRushes: plan.conditions.hubs.hasRushes)
         return maker.faults.sorted { $0.time < $1.time }
@@ -73,9 +80,9 @@ struct RecommendedMaker {
     private mutating func strike(_ seats: [Int], from start: Time) {
         var time = start
         for seat in seats.prefix(chance.pick([1, 2, 2, 3])) {
-            let trouble = chance.pick(Self.troubles)
+            let trouble = chance.pick(troubles)
             add(trouble, on: seat, at: time)
-            if trouble == .coldStart { return }
+            if [.coldStart, .soleSurvivor, .outlivedMajority].contains(trouble) { return }
             time += span(0...chance.pick([300, 3_000, 7_000]))
         }
     }
@@ -84,6 +91,7 @@ struct RecommendedMaker {
         // Half of the faults end at about the time at which their node is declared dead.
         let length = span(chance.pick([1_000...14_000, 3_000...8_000]))
         let (other, isSlow) = ((seat + 1 + chance.index(below: max(1, nodes - 1))) % nodes, chance.below(2) == 0)
+        let others = (0..<nodes).filter { $0 != seat }
         switch trouble {
         case .crash: add(time, .crash(seat, backAfter: span(1...chance.pick([500, 8_000]))))
         case .vanish: add(time, .vanish(seat, backAfter: length))
@@ -101,6 +109,21 @@ struct RecommendedMaker {
         case .longOutage: add(time, .outage(nil, hangs: isSlow, for: span(8_000...35_000)))
         case .ownOutage: add(time, .outage(seat, hangs: isSlow, for: span(2_000...30_000)))
         case .coldStart: for seat in 0..<nodes { add(time, .crash(seat, backAfter: span(100...4_000))) }
+        case .soleSurvivor:
+            for seat in others {
+                let rest = span(18_000...22_000)
+                add(time + span(0...2_000), isSlow ? .vanish(seat, backAfter: rest) : .crash(seat, backAfter: rest))
+            }
+        case .outlivedMajority:
+            add(time, .split([seat], for: .seconds(16)))
+            add(.soleSurvivor, on: seat, at: time + .seconds(13))
+        case .sideWithoutStore:
+            add(time + span(0...6_000), .split([seat], for: length + .seconds(12)))
+            for seat in others { add(time + span(0...6_000), .outage(seat, hangs: isSlow, for: span(8_000...20_000))) }
+        case .stranger:
+            add(time, .crash(seat, backAfter: span(100...9_000)))
+            add(chance.pick([.isolation, .sideWithoutStore]), on: seat, at: time + span(50...8_000))
+        case .rewind: add(time, .rewindVotes(by: span(500...chance.pick([3_000, 60_000]))))
         }
     }
 

@@ -42,6 +42,7 @@ extension Fault {
         case .outage(let seat, let hangs, let span):
             "\(hangs ? "dbhang" : "dbfail") \(seat.map(Plan.name) ?? "all")" + Self.suffix(span)
         case .rush(let span): "rush all" + Self.suffix(span)
+        case .rewindVotes(let span): "rewind \(Plan.span(span))"
         case .healAll: "heal all"
         case .copyDisk(let seat): "copy \(Plan.name(seat))"
         case .resume(let seat): "resume \(Plan.name(seat))"

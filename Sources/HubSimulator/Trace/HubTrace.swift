@@ -72,6 +72,7 @@ extension TraceBytes {
         case .traps(let event): text("\(event)")
         case .saving(let event): text("\(event)")
         case .fitness: text("fitness")
+        case .votes: text("votes")
         case .loadMeasured(let load): u64(load.total.bitPattern)
         }
     }

@@ -56,6 +56,7 @@ extension HubEvent {
         case .saving(let event): "saving: \(event)"
         case .fitness(.looked(let result)): "looked: \(result.found?.count ?? -1) marks"
         case .fitness(.storeWentBack): "the store went back"
+        case .votes(let event): "votes: \(event)"
         case .loadMeasured(let load): "load \(load.total)"
         }
     }
@@ -125,6 +126,7 @@ extension HubMessage {
         case .stranded(let isStranded): "stranded \(isStranded)"
         case .saving(let report): "saving: \(report)"
         case .fitness(let message): "fitness: \(message)"
+        case .votes(let message): "votes: \(message)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
         case .copy(.state(let child, let copy)):
             "copy \(copy.number) of \(child)@\(copy.state.gate.epoch), after \(copy.state.gate.version) turns"
@@ -306,6 +308,7 @@ extension HubNote {
         case .sharesUnanswered(let members): "wakes go on without the shares of \(members.map(\.rawValue))"
         case .saving(let note): "saving: \(note)"
         case .fitness(let note): "fitness: \(note)"
+        case .votes(let note): "votes: \(note)"
         case .searched(let number, let result): "search \(number): \(result)"
         case .loadSeen(let node, let load, _): "load of \(node): \(load)"
         }

@@ -41,6 +41,7 @@ extension World {
         case .outage(let seat, let hangs, let span):
             hubs?.outages.append(Outage(seat: seat, hangs: hangs, times: now..<now + span))
         case .rush(let span): hubs?.rushEnd = now + span
+        case .rewindVotes(let span): hubs?.rewindVotes(by: span, at: now)
         case .lose, .double, .delay: worsen(fault)
         case .drain, .empty, .leave, .find, .startHub, .stopHub, .twin: order(fault)
         }
@@ -308,7 +309,7 @@ extension Fault {
         switch self {
         case .vanish, .pause, .slow, .cut, .split, .reject, .sever, .lose, .double, .delay: true
         case .crash, .copyDisk, .resume, .heal, .healAll, .jump, .start, .drain, .empty, .leave, .find, .startHub,
-            .stopHub, .twin, .outage, .rush:
+            .stopHub, .twin, .outage, .rush, .rewindVotes:
             false
         }
     }

@@ -215,7 +215,7 @@ extension Fault {
             max(one, other)
         case .split(let side, _): side.max() ?? 0
         case .outage(let seat, _, _): seat ?? 0
-        case .rush: 0
+        case .rush, .rewindVotes: 0
         case .lose, .double, .delay, .healAll: 0
         }
     }

@@ -71,6 +71,9 @@ extension HubMessage {
             case .fitness(let message):
                 writer.u8(17)
                 try message.encode(into: &writer)
+            case .votes(let message):
+                writer.u8(18)
+                try message.encode(into: &writer)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -91,7 +94,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 17
+    private static let lastTag: UInt8 = 18
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -124,6 +127,7 @@ extension HubMessage {
             }
             return .signals(signals, try fields.stamp())
         case 17: return try FitnessMessage(from: &fields).map(HubMessage.fitness)
+        case 18: return try VoteMessage(from: &fields).map(HubMessage.votes)
         default: return nil
         }
     }

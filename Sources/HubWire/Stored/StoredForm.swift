@@ -79,6 +79,16 @@ package enum StoredForm {
         }
     }
 
+    package static func record(of vote: Vote) throws(WireFault) -> StoredState {
+        let value = try bytes { writer throws(WireFault) in try vote.encode(into: &writer) }
+        let version = withUnsafeBytes(of: vote.renewals.bigEndian) { Array($0) }
+        return StoredState(child: ChildID(hex(vote.run)), version: version, value: value)
+    }
+
+    package static func vote(from bytes: [UInt8]) throws(WireFault) -> Vote {
+        try read(bytes) { reader throws(WireFault) in try Vote(from: &reader) }
+    }
+
     /// - Parameter floor: no promise of this directory was higher.
     package static func bytes(of roster: RosterNews, floor: Epoch) throws(WireFault) -> [UInt8] {
         try bytes { writer throws(WireFault) in

@@ -25,6 +25,9 @@ extension StoredForm {
     /// The hub id of the nodes' marks, in the part `hub`.
     package static func marks(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + StoreMark.hubSuffix) }
 
+    /// The hub id of the nodes' votes, in the part `child`.
+    package static func votes(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\tvotes") }
+
     /// A name that leaves room for more in a key of ``Limits/nameBytes``.
     static func short(_ name: String) -> String {
         guard name.utf8.count > 160 else { return name }

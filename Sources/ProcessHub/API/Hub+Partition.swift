@@ -12,5 +12,6 @@ extension Hub {
     /// Use it after a deliberate scale-down in which nodes did not leave gracefully, for example because they were
     /// killed. Call it on one member; the others learn of it. A side without a quorum resumes, so call it only if the
     /// missing nodes are permanently gone. It also gives up the states that only they had.
+    /// ``PartitionStrategy/sharedStore`` has no size, so this gives no side a quorum there.
     public func resetClusterSize() { runtime.resetClusterSize() }
 }

@@ -17,6 +17,12 @@ extension Hub {
     /// Why this node hosts nothing, if its store or its clock is wrong.
     package var misfit: String? { runtime.handler.fitness.misfit?.text }
 
+    /// Why this node has no quorum; `nil` if it has one.
+    package var quorumRefusal: String? { isInformed && !isPartitioned ? nil : runtime.driver.look { $0.quorumRefusal } }
+
+    /// Whether the store decides which side serves, so that the cluster has no size.
+    package var countsVotes: Bool { runtime.driver.look { $0.countsVotes } }
+
     /// Returns once lookups find the child, or no member runs it.
     ///
     /// - Throws: ``HubError/Code/partitioned`` if the members cannot be asked.

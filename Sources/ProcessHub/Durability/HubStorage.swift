@@ -63,14 +63,6 @@ final class HubStorage: Sendable {
         return left
     }
 
-    /// Whether the store takes a small write in time. It bypasses the queue, which one process's record may hold up.
-    func takesProbe() async -> Bool {
-        let answer = await calls.deadlines.within(Limits.storeProbe) { [store, probe = writer.record(.probe)] in
-            try await store.write([probe])
-        }
-        return (try? answer?.get()) != nil
-    }
-
     /// Deletes records without waiting for the queue. See ``HubStore/delete(_:)``.
     func delete(_ tombstones: [StoreWrite]) async throws -> Bool {
         try await reader.inTime { [store, records = tombstones.map(writer.record)] in try await store.delete(records) }

@@ -108,6 +108,10 @@ public struct HubConfiguration: Sendable {
             throw HubError(
                 .invalidConfiguration, "overdueTimers must be at least 1, not \(overdueTimers)", outcome: .notExecuted)
         }
+        if partition is SharedStoreQuorum, store?.isShared != true {
+            let why = "the partition strategy sharedStore needs a store that all nodes share: set one, or use majority"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
         guard minimumMembers >= 1 else {
             throw HubError(
                 .invalidConfiguration, "minimumMembers must be at least 1, not \(minimumMembers)", outcome: .notExecuted

@@ -43,6 +43,7 @@ final class HubEffectHandler: Sendable {
     /// The client of the ownership authority, if one is configured.
     let claimant: Claimant?
     let fitness: Fitness
+    let votes: StoredVotes?
 
     private var calls: CallDriver { instances.calls }
 
@@ -82,6 +83,7 @@ final class HubEffectHandler: Sendable {
         traps = HubTraps(of: hub, instances, storage, dispatcher, logger)
         self.claimant = claimant
         fitness = Fitness(of: hub, instances.calls, storage, claimant, logger) { state.post(.fitness($0)) }
+        votes = storage.map { storage in StoredVotes(in: storage, logger) { state.post($0) } }
         owner = InstanceOwner(
             hub: hub, kinds: kinds, of: instances.calls.kinds, hooks: dispatcher, copies: durability, records: records,
             signal: durability.standbys.signal, tenure: claimant?.tenure,
@@ -228,6 +230,7 @@ extension HubEffectHandler {
             calls.admissions.watch.refused(for: storage == nil ? .processor : .wakes, at: Clock.elapsed())
         case .saving(let note): perform(note)
         case .fitness(let note): fitness.perform(note)
+        case .votes(let note): votes?.perform(note)
         case .sharesUnanswered(let members):
             logger.warning(
                 "members have not said which entities they run: wakes go on without them",
@@ -295,8 +298,6 @@ extension HubEffectHandler {
 extension HubEffectHandler {
     private func perform(_ note: SavingNote) {
         switch note {
-        // The task ends when the store answers or its time is up.
-        case .probe: Task.detached { self.post(.saving(.probed(isSaved: await self.storage?.takesProbe() ?? true))) }
         case .storeAway(let isAway): durability.post(.storeAway(isAway))
         case .steppedAside(let isAside):
             hasSteppedAside.store(isAside, ordering: .relaxed)

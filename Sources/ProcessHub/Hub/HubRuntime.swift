@@ -123,6 +123,7 @@ final class HubRuntime: NodeComponent {
         // The index may have hints again in times that were swept.
         handler.fitness.bind { [weak self] in self?.state.withLock { $0.index = TimerIndex() } }
         recall?.bind { [weak self] in self?.adopt($0) }
+        handler.votes?.bind { [weak self] in self?.adopt($0) }
         handler.bind { [driver] event in
             switch event {
             // Many processes wake and sleep at once, and each reports that from a task of its own.
@@ -510,6 +511,8 @@ extension HubRuntime {
 
     func ended() async {
         await claimant?.ended()
-        if !calls.hasCrashed { await storage?.deleteMarks() }
+        if calls.hasCrashed { return }
+        await handler.votes?.withdraw()
+        await storage?.deleteMarks()
     }
 }

@@ -90,7 +90,12 @@ extension Node {
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
             orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)),
-            activities: activities, overloads: calls.admissions.watch.current)
+            activities: activities, overloads: calls.admissions.watch.current, strangers: strangers)
+    }
+
+    private var strangers: [String] {
+        let names = Set(hubs.flatMap { hub in hub.runtime.driver.look { $0.strangers } })
+        return names.sorted().prefix(ObservationLimits.shownFailures).map(\.rawValue)
     }
 
     private var activities: [String: [ActivityLoad]] {

@@ -124,7 +124,8 @@ extension Node {
     var storeLag: (seconds: Double?, fault: String?) {
         let stored = hubs.filter { $0.runtime.storage != nil }.map(\.id)
         let probes = sampler.state.withLock { state in stored.map { state.probes[$0] ?? Sampler.StoreProbe() } }
-        return (probes.map { $0.lag(at: Clock.elapsedNanoseconds()) }.max(), probes.compactMap(\.fault).first)
+        let faults = probes.compactMap(\.fault) + hubs.compactMap { $0.runtime.handler.votes?.fault }
+        return (probes.map { $0.lag(at: Clock.elapsedNanoseconds()) }.max(), faults.first)
     }
 
     private func probeStore(of hub: HubRuntime, at now: Int64) {

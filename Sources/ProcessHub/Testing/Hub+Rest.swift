@@ -20,6 +20,9 @@ extension Hub {
     /// Whether a lost node still counts as one that may have states, so that a second loss would be one too many.
     package var isReplacingKeepers: Bool { runtime.durability.driver.look { $0.isReplacingKeepers } }
 
+    /// Whether the hub has no quorum, and its last request for the votes has failed.
+    package var awaitsVotes: Bool { isPartitioned && countsVotes && runtime.handler.votes?.fault != nil }
+
     /// The epoch of the child's instance on this node; `nil` if it has none that takes calls.
     package func epoch(ofInstance child: ChildID) -> Epoch? { instance(child)?.epoch }
 

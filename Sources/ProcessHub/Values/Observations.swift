@@ -29,6 +29,8 @@ package struct NodeReport: Codable, Sendable {
     package var activities: [String: [ActivityLoad]]?
     /// Why the node has lately refused calls.
     package var overloads: [Overload]?
+    /// Some of the nodes that use its store, and are no members.
+    package var strangers: [String]?
 }
 
 /// One reason for which a node refuses calls.

@@ -113,3 +113,26 @@ struct DismissCommand: AsyncParsableCommand {
         }
     }
 }
+
+/// Declares the members that a node sees to be the whole cluster.
+struct ResetSizeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "reset-size",
+        abstract: "Makes the members that a node sees the whole cluster, so that they have a quorum.",
+        discussion: "Use it only if the missing nodes are gone for good. Otherwise two sides serve.")
+
+    @OptionGroup var admin: AdminOptions
+    @OptionGroup var confirmation: Confirmation
+
+    func run() async throws {
+        let client = try admin.client()
+        let names = try await client.ask(NodesAnswer.self, .GET, ["v1", "nodes"]).nodes.map(\.name).joined(
+            separator: ", ")
+        if confirmation.asks {
+            try confirmation.ask("Give up all nodes but \(names), and the states that only they have?")
+        }
+        try admin.tell(try await client.ask(.POST, ["v1", "cluster", "reset-size"])) { (_: ChangeAnswer) in
+            "the cluster is now \(names)"
+        }
+    }
+}

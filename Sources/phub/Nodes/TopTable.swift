@@ -30,7 +30,14 @@ struct TopTable {
             service == nil ? style.bold(line) : service == "inService" ? line : style.red(line)
         }
         let all = nodes.reduce(0) { $0 + $1.processes }
-        return body + alarms.map { style.red($0.escaped) } + ["processes on all nodes: \(grouped(Int64(all)))"]
+        return body + (strangers + alarms).map { style.red($0.escaped) } + [
+            "processes on all nodes: \(grouped(Int64(all)))"
+        ]
+    }
+
+    private var strangers: [String] {
+        let names = Set(nodes.flatMap { $0.health?.strangers ?? [] }).sorted().joined(separator: ", ")
+        return names.isEmpty ? [] : ["another cluster uses this store, or the network is split: \(names)"]
     }
 
     private var alarms: [String] {

@@ -566,9 +566,10 @@ final class HubCluster {
         case .deactivated(let instance, _):
             if node.activated[instance] != 1 { faults.append("\(instance) deactivated without activation (S13)") }
             node.activated[instance] = 0
-        case .saving(.probe):
+        case .votes(.list): post(.votes(.listed([])), to: node.name, after: 1_000)
+        case .votes(.write):
             let time = min(probeTime(node.name) ?? Limits.storeProbe, Limits.storeProbe)
-            post(.saving(.probed(isSaved: time < Limits.storeProbe)), to: node.name, after: time.wholeNanoseconds)
+            post(.votes(.written(time < Limits.storeProbe)), to: node.name, after: time.wholeNanoseconds)
         default: break
         }
     }

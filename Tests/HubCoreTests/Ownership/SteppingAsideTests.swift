@@ -50,9 +50,10 @@ struct SteppingAsideTests {
         #expect(ids.allSatisfy { cluster.counts(of: $0) == [1] } && cluster.faults.isEmpty)
 
         cluster.run(.seconds(1))
-        let probes = cluster.live.flatMap(\.notes).count { $0 == .saving(.probe) }
-        cluster.run(.seconds(30))
-        #expect(cluster.live.flatMap(\.notes).count { $0 == .saving(.probe) } == probes)
+        func renewals() -> Int { cluster["b"].notes.count { if case .votes(.write) = $0 { true } else { false } } }
+        let before = renewals()
+        cluster.run(Limits.voteRenewal.otherwise * 10)
+        #expect((9...11).contains(renewals() - before))
     }
 
     @Test("a state that could move only through the store stays", arguments: [false, true])

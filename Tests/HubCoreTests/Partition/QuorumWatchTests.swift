@@ -117,14 +117,43 @@ struct QuorumWatchTests {
             side.went(name, .left)
             #expect(side.sees(String("abcde".prefix { $0 < name.rawValue.first ?? "z" })))
         }
-        // Two of five are lost, one of the others leaves, and the next is lost and comes back.
+        // Two of five have crashed, one of the others leaves, and the next is lost and comes back.
         let split = Side(.majority)
         split.sees("abcde")
+        split.went("d", .ended)
+        split.went("e", .ended)
         #expect(split.sees("abc"))
         split.went("c", .left)
         #expect(split.sees("ab"))
         split.now = split.now.advanced(by: Limits.silenceNoticed)  // By now, b must have seen the leave.
         #expect(!split.sees("a") && split.sees("ab"))
+    }
+
+    @Test("a restart while members are missing leaves the size as it was", arguments: [Departure.Way.silent, .ended])
+    func restart(way: Departure.Way) {
+        for returning in ["c", "x"] {
+            let side = Side(.majority(initialSize: 5))
+            side.sees("abcde")
+            side.went("d", way)
+            side.went("e", way)
+            #expect(side.sees("abc"))
+            side.went("c", .left)
+            // It may return beside the silent members, and they would be three of five.
+            #expect(side.sees("ab") == (way == .ended))
+            #expect(side.sees("ab" + returning) && side.watch.knownSize == 5)
+            side.now = side.now.advanced(by: Limits.silenceNoticed)
+            side.departures = []
+            #expect(!side.sees("ab"))
+        }
+    }
+
+    @Test("a return also undoes a leave from just before a split was noticed")
+    func earlyRestart() {
+        let side = Side(.majority)
+        side.sees("abcdefg")
+        side.went("e", .left)
+        #expect(side.sees("abcdfg") && side.sees("abcd") && side.sees("abcde"))
+        #expect(side.watch.knownSize == 7)
     }
 
     @Test("a leaving member and a lost member are told apart when both go at once")

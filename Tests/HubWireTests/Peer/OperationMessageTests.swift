@@ -107,6 +107,16 @@ struct OperationMessageTests {
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
         .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .stranded(true),
         .follows(["a", "ü"]), .signals([WakeSignal("a", .awake, stamp), WakeSignal("ü", .stopped, .zero)], stamp),
+        .votes(.question(asked: -5)), .votes(.answer(asked: 1, VoteReport(run: 2))),
+        .votes(
+            .answer(
+                asked: 1,
+                {
+                    var report = VoteReport(run: .max)
+                    (report.serves, report.age, report.lease) = (true, .seconds(1), .seconds(4))
+                    report.votes = [Vote(run: 2, node: "a", incarnation: Incarnation(rawValue: 3))]
+                    return report
+                }())),
         .saving(.works), .saving(.steppedAside), .fitness(.question(asked: -5, .proof)),
         .fitness(.answer(asked: 1, FitnessReport(.new, wall: 2))),
         .fitness(

@@ -81,6 +81,7 @@ extension Combination {
         switch partition {
         case .divergence: hub.partition = .divergence
         case .majority: hub.partition = .majority
+        case .votes: hub.partition = .sharedStore
         case .staticQuorum: hub.partition = .staticQuorum(2)
         case .dynamicQuorum: hub.partition = .dynamicQuorum(percent: 60)
         }

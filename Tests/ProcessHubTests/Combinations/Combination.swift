@@ -13,7 +13,7 @@ struct Combination: Hashable, Sendable, CustomStringConvertible {
     enum Distribution: Setting { case hashing, guided, loadBalancer, customDistribution }
     enum Migration: Setting { case hotSwap, hotSwapWithoutHandover, coldSwap }
     enum Redundancy: Setting { case single, twoPassive, twoActive, everywherePassive, everywhereActive }
-    enum Partition: Setting { case divergence, majority, staticQuorum, dynamicQuorum }
+    enum Partition: Setting { case divergence, majority, staticQuorum, dynamicQuorum, votes }
     enum Store: Setting { case noStore, directory, sharedStore }
     enum Idle: Setting { case awake, idle }
     enum Synchronization: Setting { case pubSub, gossip }
@@ -94,6 +94,7 @@ extension Combination {
 
     /// A part of the reason that `Hub.init` gives; `nil` if it accepts the combination.
     var refusal: String? {
+        if partition == .votes, store != .sharedStore { return "needs a store that all nodes share" }
         guard isActiveActive else { return nil }
         return isReplicated ? "is Replicated" : isStored ? "has one stored state" : nil
     }

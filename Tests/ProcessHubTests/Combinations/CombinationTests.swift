@@ -18,6 +18,7 @@ struct CombinationTests {
         "handover,twoPassive,majority,firstWithoutSeeds,declared",
         "plain,temporary,guided,everywherePassive,dynamicQuorum,sharedStore",
         "handoverSynchronous,transient,loadBalancer,hotSwapWithoutHandover,directory,idle",
+        "handoverSynchronous,votes,sharedStore,storeLost,keysAndTimers",
         "plain,twoActive", "handover,guided,twoPassive,directory,keysAndTimers",
     ]
 

@@ -18,7 +18,7 @@ enum ProductionGuide {
             let hub = try Hub("shop", on: node) {
                 $0.processes = [Order.self, Shelf.self]
                 $0.store = .postgres("postgresql://shop@db/shop")
-                $0.partition = .majority(initialSize: 3)
+                $0.partition = .sharedStore
             }
             try node.serveAdmin(AdminConfiguration(listen: .address("0.0.0.0", 7980)))
             // Doc: end

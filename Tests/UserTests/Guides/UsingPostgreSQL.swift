@@ -10,7 +10,7 @@ enum PostgreSQLGuide {
         static func tune(_ configuration: inout HubConfiguration) {
             // Doc: UsingPostgreSQL.md
             configuration.store = .postgres("postgresql://shop@db/shop")
-            configuration.partition = .majority(initialSize: 3)
+            configuration.partition = .sharedStore
             configuration.authority = .postgres("postgresql://shop@db/shop")
             let driver = LibpqDriver("postgresql://shop@db/shop", connections: 8, timeLimit: .seconds(60))
             configuration.store = .postgres(driver)

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The record that each run of a hub keeps in a shared store. See ``VoteWatch``.
+package struct Vote: Equatable, Sendable {
+    package enum Standing: UInt8, Sendable {
+        /// Its node has not joined a side that serves.
+        case waiting = 0
+        /// Its node has found no vote that counts, and wants to found the cluster.
+        case founding = 1
+        case counted = 2
+    }
+
+    /// Unique to this run of the hub, because two clusters may have the same names.
+    package let run: UInt64
+    package let node: NodeName
+    package var incarnation: Incarnation
+    package var standing = Standing.waiting
+    /// Higher than that of every vote that counted before it.
+    package var rank: UInt64 = 0
+    /// The version of the record.
+    package var renewals: UInt64 = 0
+
+    package init(run: UInt64, node: NodeName, incarnation: Incarnation) {
+        self.run = run
+        self.node = node
+        self.incarnation = incarnation
+    }
+
+    func isOlder(than other: Vote) -> Bool { (rank, run) < (other.rank, other.run) }
+}
+
+/// What a member knows of the votes. It lets a node that cannot read the store serve with its side.
+package struct VoteReport: Equatable, Sendable {
+    package let run: UInt64
+    package var serves = false
+    /// The sender's latest list, and how old that is.
+    package var votes: [Vote]?
+    package var age = Duration.zero
+    /// What is left of the sender's lease.
+    package var lease = Duration.zero
+
+    package init(run: UInt64) { self.run = run }
+}
+
+package enum VoteMessage: Equatable, Sendable {
+    /// - `asked`: the sender's elapsed nanoseconds, which come back with the answer.
+    case question(asked: Int64)
+    case answer(asked: Int64, VoteReport)
+}
+
+/// Requests go past the store's queue, and each statement may take ``Limits/storeProbe``.
+package enum VoteNote: Equatable, Sendable {
+    case write(Vote)
+    /// Delete these votes unless they were renewed, and then list all.
+    case list(dropping: [Vote])
+    /// Read the desired children again, and post them as ``HubEvent/recalled(_:members:)`` before the answer.
+    case recall
+    /// The nodes that use the store, and are no members. Not answered.
+    case strangers([NodeName])
+}
+
+package enum VoteEvent: Equatable, Sendable {
+    case written(Bool)
+    /// `nil` if the store has failed.
+    case listed([Vote]?)
+    case recalled(Bool)
+}

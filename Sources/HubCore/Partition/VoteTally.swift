@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The votes in the store as one node last knew them, matched with the members that it sees.
+struct VoteTally: Equatable, Sendable {
+    struct Count {
+        var seen = 0
+        var unseen: [Vote] = []
+        var seesOldest = false
+
+        var isEmpty: Bool { seen == 0 && unseen.isEmpty }
+        var hasMajority: Bool { seen > unseen.count || (seen == unseen.count && seesOldest) }
+    }
+
+    private struct Watched: Equatable, Sendable {
+        var vote: Vote
+        var changedAt: Instant
+        /// Since when this node itself has watched it stand still, while its own requests succeeded.
+        var stillSince: Instant?
+        var unseenSince: Instant?
+        /// When it began to count, if this node served then and has not seen its node since.
+        var newSince: Instant?
+        var isListed = true
+    }
+
+    private struct Introduction: Equatable, Sendable {
+        let run: UInt64
+        let incarnation: Incarnation
+    }
+
+    private let run: UInt64
+    private let distance: Double
+    /// The oldest first.
+    private(set) var votes: [Vote] = []
+    /// When the read of ``votes`` began; `nil` before the first.
+    private(set) var readAt: Instant?
+    private var watched: [UInt64: Watched] = [:]
+    /// The other members.
+    private(set) var members: [NodeName: Incarnation] = [:]
+    /// The run that each member has named. It outlasts a new incarnation, which the member's vote shows only later.
+    private var introductions: [NodeName: Introduction] = [:]
+    /// The runs that have left gracefully, and when.
+    private var left: [UInt64: Instant] = [:]
+    /// The members that were lost after the last read. They may have votes that it lacks.
+    private var lost: [NodeName: Instant] = [:]
+
+    init(run: UInt64, distance: Double) {
+        self.run = run
+        self.distance = distance
+    }
+
+    private var expiry: Duration { Limits.voteExpiry * distance }
+
+    // MARK: Members
+
+    func isSeen(_ vote: Vote) -> Bool {
+        vote.run == run || members[vote.node] == vote.incarnation || introductions[vote.node]?.run == vote.run
+    }
+
+    var hasLostMembers: Bool { !lost.isEmpty }
+
+    var unintroduced: [NodeName] { members.filter { introductions[$0]?.incarnation != $1 }.keys.sorted() }
+
+    /// - Returns: whether the members have changed.
+    mutating func see(_ view: MemberView, at now: Instant) -> Bool {
+        for (name, incarnation) in members where view[name]?.incarnation != incarnation {
+            if view.departure(of: name, incarnation) == .left {
+                for vote in votes where vote.node == name && isSeen(vote) { left[vote.run] = now }
+                if let known = introductions.removeValue(forKey: name) { left[known.run] = now }
+            } else if !view.contains(name) {
+                lost[name] = now
+                introductions[name] = nil
+            }
+        }
+        let before = exchange(&members, with: [:])
+        for member in view.members where member.name != view.node { members[member.name] = member.incarnation }
+        lost = lost.filter { members[$0.key] == nil }
+        noteUnseen(at: now)
+        return members != before
+    }
+
+    /// - Returns: whether the node is a member.
+    mutating func introduce(_ name: NodeName, _ incarnation: Incarnation, as run: UInt64, at now: Instant) -> Bool {
+        guard members[name] == incarnation else { return false }
+        introductions[name] = Introduction(run: run, incarnation: incarnation)
+        noteUnseen(at: now)
+        return true
+    }
+
+    private mutating func noteUnseen(at now: Instant) {
+        for vote in votes {
+            if isSeen(vote) {
+                watched[vote.run]?.unseenSince = nil
+                watched[vote.run]?.newSince = nil
+            } else if watched[vote.run]?.unseenSince == nil {
+                watched[vote.run]?.unseenSince = now
+            }
+        }
+    }
+
+    // MARK: Lists
+
+    /// Takes a list, unless a later one is known.
+    mutating func take(_ list: [Vote], readAt began: Instant, isServing: Bool, at now: Instant) {
+        guard began >= readAt ?? began else { return }
+        for vote in votes { watched[vote.run]?.isListed = false }
+        votes = list.sorted { $0.isOlder(than: $1) }
+        readAt = began
+        for vote in votes {
+            let old = watched[vote.run]
+            var new = old ?? Watched(vote: vote, changedAt: now)
+            if exchange(&new.vote, with: vote) != vote {
+                new.changedAt = now
+                new.stillSince = nil
+            }
+            if isServing, vote.standing == .counted, old?.vote.standing != .counted { new.newSince = now }
+            new.isListed = true
+            watched[vote.run] = new
+        }
+        watched = watched.filter { $1.isListed || $1.changedAt.duration(to: now) < expiry }
+        lost = lost.filter { $1 > began }
+        noteUnseen(at: now)
+    }
+
+    /// This node has just renewed its vote, and read these.
+    mutating func watch(_ list: [Vote], at now: Instant) {
+        left = left.filter { run, time in time.duration(to: now) < expiry || list.contains { $0.run == run } }
+        for vote in list where watched[vote.run]?.vote == vote && watched[vote.run]?.stillSince == nil {
+            watched[vote.run]?.stillSince = now
+        }
+    }
+
+    /// This node has lost the store for a while, and the others may have too.
+    mutating func interrupt() { for vote in votes { watched[vote.run]?.stillSince = nil } }
+
+    /// A member that cannot reach the store keeps its vote, but must not keep others from founding.
+    private func dropTime(of vote: Vote) -> Instant? {
+        guard vote.run != run else { return nil }
+        if let time = left[vote.run] { return time }
+        return isSeen(vote) && vote.standing != .founding ? nil : watched[vote.run]?.stillSince?.advanced(by: expiry)
+    }
+
+    func expired(at now: Instant) -> [Vote] { votes.filter { dropTime(of: $0) ?? .distantFuture <= now } }
+
+    func nextExpiry(after now: Instant) -> Instant? { votes.compactMap(dropTime).filter { $0 > now }.min() }
+
+    // MARK: Counting
+
+    /// The votes without those that have left.
+    var remaining: [Vote] { votes.filter { left[$0.run] == nil } }
+
+    /// A name has one vote, its youngest. Otherwise a node that keeps crashing would outvote the others.
+    func count(at now: Instant) -> Count {
+        let counted = votes.filter { $0.standing == .counted }
+        let hasGrace = counted.contains(where: isSeen)
+        var count = Count()
+        var names: Set<NodeName> = []
+        for vote in counted.reversed() {
+            if hasGrace, isInGrace(vote, at: now) { continue }
+            guard names.insert(vote.node).inserted, left[vote.run] == nil else { continue }
+            count.seesOldest = isSeen(vote)
+            if count.seesOldest { count.seen += 1 } else { count.unseen.append(vote) }
+        }
+        return count
+    }
+
+    /// A newcomer may vote before all members see it. A new vote that stands still is probably an old one that has
+    /// returned, and gets the time to expire.
+    private func isInGrace(_ vote: Vote, at now: Instant) -> Bool {
+        guard let known = watched[vote.run], let since = known.newSince else { return false }
+        return since.duration(to: now) < Limits.voteGrace * distance + (known.changedAt > since ? .zero : expiry)
+    }
+
+    /// Whether a vote out of view has vanished while its lease may still run, as when the store has gone back.
+    func hasVanished(at now: Instant) -> Bool {
+        watched.values.contains {
+            !$0.isListed && $0.vote.standing == .counted && !isSeen($0.vote) && left[$0.vote.run] == nil
+                && $0.changedAt.duration(to: now) < Limits.voteLease * distance
+        }
+    }
+
+    /// Whether a vote was still being renewed when its node had been out of view for so long.
+    func isRenewed(_ vote: Vote, unseenFor time: Duration) -> Bool {
+        guard let known = watched[vote.run], let since = known.unseenSince else { return false }
+        return since.duration(to: known.changedAt) >= time
+    }
+
+    /// The nodes that have used the store for longer than joining takes, and are no members.
+    var strangers: [NodeName] {
+        Set(votes.filter { isRenewed($0, unseenFor: Limits.voteLease * distance) }.map(\.node)).sorted()
+    }
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The times by which a shared store decides which side serves.
+extension Limits {
+    /// How often a node renews its vote: where votes decide, and where they only reveal strangers.
+    package static let voteRenewal = (deciding: Duration.seconds(1), otherwise: Duration.seconds(3))
+    /// How long after a renewal a side may serve although it misses a member.
+    package static let voteLease: Duration = .seconds(5)
+    /// How long a vote must stand still before it is dropped. It is longer than the lease.
+    package static let voteExpiry: Duration = .seconds(6)
+    /// How long the vote of a newcomer does not count against a serving node that has yet to see it.
+    package static let voteGrace: Duration = .seconds(3)
+    /// How often a node looks at the store, or asks members, while it is in doubt.
+    package static let voteRound: Duration = .milliseconds(250)
+    /// How long a new node keeps its callers waiting for its first quorum.
+    package static let firstVerdict: Duration = .seconds(10)
+}

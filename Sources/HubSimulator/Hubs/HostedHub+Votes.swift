@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+struct SimulatedVoter {
+    var chance: SeededGenerator
+    /// The last vote that it has written.
+    var own: Vote?
+    /// The runs whose votes counted when it last reached the store.
+    var known: Set<UInt64> = []
+}
+
+// A statement takes effect at any moment before its answer. One that has timed out may still do so afterwards.
+extension HostedHub {
+    func perform(_ note: VoteNote) {
+        switch note {
+        case .write(let vote):
+            voter.own = vote
+            visitVotes(orElse: .written(false)) { hub in
+                if hub.store.votes[vote.run]?.renewals ?? 0 <= vote.renewals { hub.store.votes[vote.run] = vote }
+                return .written(true)
+            }
+        case .list(let expired):
+            visitVotes(orElse: .listed(nil)) { hub in
+                for vote in expired where hub.store.votes[vote.run]?.renewals ?? 0 <= vote.renewals {
+                    hub.store.votes[vote.run] = nil
+                }
+                hub.voter.known = Set(hub.store.votes.filter { $1.standing == .counted }.keys)
+                return .listed(hub.store.votes.values.sorted { $0.run < $1.run })
+            }
+        case .recall:
+            askDatabase {
+                $0.recallRegistry(mayBeSlow: false)
+                $0.post(.votes(.recalled(true)))
+            } orElse: {
+                $0.post(.votes(.recalled(false)))
+            }
+        case .strangers(let nodes):
+            if !nodes.isEmpty, world.plan.conditions.hubs.isOrderly { complain(.quorum, "a false alarm: \(note)") }
+        }
+    }
+
+    func withdrawVote() { if let own = voter.own, !isStoreAway { store.votes[own.run] = nil } }
+
+    private func visitVotes(orElse failure: VoteEvent, _ statement: @escaping (HostedHub) -> VoteEvent) {
+        let isSlow = world.now < world.liveness?.faultsEnd ?? 0 && voter.chance.below(12) == 0
+        var time = voter.chance.within(20_000...(.milliseconds(isSlow ? 1_900 : 4)))
+        var effect = voter.chance.within(0...time)
+        if isStoreAway {
+            let outage = storeTime(within: Limits.storeProbe)
+            guard outage.succeeds else {
+                if isSlow { later(.resumes { if !$0.isStoreAway { _ = statement($0) } }, after: outage.time + time) }
+                return later(.resumes { $0.post(.votes(failure)) }, after: outage.time)
+            }
+            (time, effect) = (outage.time, outage.time)
+        }
+        let happens = Errand.resumes { [rest = time - effect] hub in
+            let answer = statement(hub)
+            hub.later(.resumes { $0.post(.votes(answer)) }, after: rest)
+        }
+        later(happens, after: effect)
+    }
+}

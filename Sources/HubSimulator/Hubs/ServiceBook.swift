@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// Checks under `.sharedStore` that at most one side serves, and that survivors do. It counts no votes.
+struct ServiceBook {
+    /// How long two sides that have lost sight of each other may both serve.
+    static let detection: Time = .seconds(5)
+    /// How long after the last crash, start or other fault every node must serve.
+    static let recovery: Time = .seconds(15)
+
+    /// Since when two runs have served apart.
+    var apart: [[Int]: Time] = [:]
+    var runs: [Int] = []
+    var disturbedAt: Time = 0
+}
+
+extension HubWorld {
+    func auditService() {
+        guard plan.conditions.hubs.setup.partition is SharedStoreQuorum else { return }
+        let all = hubs(of: Self.name(0))
+        if let store = all.first?.store { store.earlierVotes.append((now, store.votes)) }
+        let awake = all.filter { !$0.node.isPaused(at: now) && $0.view?.standing == .serving }
+        let serving = awake.filter { hub in hub.look { $0.quorumRefusal == nil } }
+        auditSides(among: serving)
+        let isTroubled = all.contains { one in
+            one.isStoreAway || one.node.isPaused(at: now) || all.contains { isCut(from: one, to: $0) }
+        }
+        if exchange(&service.runs, with: all.map(\.runNumber)) != service.runs || isTroubled {
+            service.disturbedAt = now
+        }
+        guard now - service.disturbedAt >= ServiceBook.recovery else { return }
+        for hub in all where !hub.resident.isLeaving && !serving.contains(where: { $0 === hub }) {
+            hub.complain(.quorum, "it does not serve, because \(hub.look { $0.quorumRefusal } ?? "it is no member")")
+        }
+    }
+
+    private func auditSides(among serving: [HostedHub]) {
+        let before = exchange(&service.apart, with: [:])
+        for one in serving {
+            for other in serving where one.seat < other.seat {
+                guard one.view?.members.contains(where: { other.view?.contains($0.name) == true }) == false,
+                    !one.cannotKnow(of: other), !other.cannotKnow(of: one)
+                else { continue }
+                let pair = [one.runNumber, other.runNumber]
+                let since = before[pair] ?? now
+                service.apart[pair] = since
+                if now - since > ServiceBook.detection {
+                    one.complain(.quorum, "it serves, and so does \(other.name) on another side (S10)")
+                }
+            }
+        }
+    }
+
+    /// The votes go back, as in a standby that was behind or a restored dump.
+    func rewindVotes(by span: Time, at time: Time) {
+        let store = stores.store(of: Self.name(0), on: nil)
+        store.votes = store.earlierVotes.last { $0.time <= time - span }?.votes ?? [:]
+        service.disturbedAt = time
+    }
+}
+
+extension HostedHub {
+    /// Whether its whole side has lost the store, and the other node had no vote then.
+    fileprivate func cannotKnow(of other: HostedHub) -> Bool {
+        let side = world.hubs(of: id).filter(sees)
+        return side.allSatisfy(\.isStoreAway)
+            && side.contains { other.voter.own.map(\.run).map($0.voter.known.contains) != true }
+    }
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import HubWire
+import Testing
+
+@Suite("Stored votes")
+struct VoteFormTests {
+    @Test("a vote keeps its key, its version and its bytes")
+    func stored() throws {
+        var vote = Vote(run: 10, node: "a", incarnation: Incarnation(rawValue: 3))
+        (vote.standing, vote.rank, vote.renewals) = (.counted, 4, 258)
+        let record = try StoredForm.record(of: vote)
+        #expect(StoredForm.votes(of: "shop") == "shop\tvotes" && record.child == "000000000000000a")
+        #expect(record.version == [0, 0, 0, 0, 0, 0, 1, 2])
+        #expect(record.value == [1, 22, 0, 0, 0, 0, 0, 0, 0, 10, 1, 97, 0, 0, 0, 0, 0, 0, 0, 3, 2, 4, 130, 2])
+        #expect(try StoredForm.vote(from: record.value) == vote)
+        #expect(throws: WireFault.self) { try StoredForm.vote(from: []) }
+    }
+}
