@@ -59,7 +59,7 @@ public struct PostgresStore: HubStore {
     public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         if keys.isEmpty { return [] }
         let statement = "select * from process_hub_read($1, $2, $3, $4)"
-        return try await database.rows(of: statement, parameters(for: Array(Set(keys))), columns: 5)
+        return try await database.read(statement, parameters(for: Array(Set(keys))), columns: 5)
             .map { StoredRecord(key: try key(in: $0), version: $0[3], value: $0[4]) }
     }
 
@@ -82,7 +82,7 @@ public struct PostgresStore: HubStore {
             .number(Int64(max(0, limit))), .number(Int64(Limits.storeBatchBytes)),
         ]
         // A query without an index reads all states. Timers and starts wait for the other listings.
-        let run = part == .state ? database.query : database.rows
+        let run = part == .state ? database.query : database.read
         return try await run(statement, parameters, 3).map { row in
             StoredRecord(
                 key: .init(hub: hub, part: part, child: ChildID(bytes: row[0])), version: row[1], value: row[2])

@@ -13,7 +13,8 @@ public protocol PostgresDriver: Sendable {
     ///
     /// Statements keep nothing in the session, and are safe to send again. If the task is cancelled, return early and
     /// cancel the statement on the server. Throw if the server sends a warning from its file `syncrep.c`: it has then
-    /// committed without its synchronous standby.
+    /// committed without its synchronous standby. After SQLSTATE 25001 or 25006, close the connection: its server is no
+    /// longer the primary.
     ///
     /// - Parameters:
     ///   - statement: SQL that refers to the parameters as `$1`, `$2` and so on.

@@ -12,6 +12,10 @@ enum PostgresLimits {
     static let waitingStatements = 10_000
     /// How long libpq tries each address, unless the connection string has `connect_timeout`.
     static let connectSeconds = 4
+    /// After how much silence in a statement a pool looks whether another server has become the primary.
+    static let suspectSilence = Duration.seconds(1)
+    /// The pause between two such searches.
+    static let searchPauseSeconds = 2.0
     /// After how long an unused connection is closed, unless it is the last.
     static let idleSeconds = 60.0
     /// After how long TCP probes a quiet connection, which also keeps a firewall from forgetting it.

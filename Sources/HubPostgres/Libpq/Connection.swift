@@ -19,14 +19,19 @@
         var allowsTransactions = false
         private var prepared = PreparedStatements()
         let made = ContinuousClock.now
+        /// Tells its server from any other, also behind one address. It is `nil` until ``identifyPrimary()`` finds one.
+        private(set) var primary: [UInt8]?
+        /// Is asked again and again while the server is silent, and tells whether to give the statement up.
+        var isReplaced: () -> Bool = { false }
 
-        init(to address: ConnectionString) throws(PostgresFailure) {
+        init(to address: ConnectionString, hosts: HostList = HostList()) throws(PostgresFailure) {
             // The connection string overrides the settings before it. A standby would answer with old states.
-            let settings = [
+            var settings = [
                 ("connect_timeout", "\(PostgresLimits.connectSeconds)"), ("fallback_application_name", "process-hub"),
                 ("target_session_attrs", "read-write"), ("keepalives_idle", "\(PostgresLimits.keepaliveSeconds)"),
                 ("dbname", address.text),
             ]
+            settings += hosts.settings
             let (keys, values) = (settings.map { strdup($0.0) }, settings.map { strdup($0.1) })
             defer { for text in keys + values { free(text) } }
             let constant = { (texts: [UnsafeMutablePointer<CChar>?]) in texts.map { UnsafePointer($0) } + [nil] }
@@ -47,6 +52,39 @@
 
         /// Whether libpq has found the connection closed.
         var isClosed: Bool { PQstatus(handle) != CONNECTION_OK }
+
+        /// The hosts of its connection string, beginning with its own.
+        var hosts: HostList {
+            guard let host = PQhost(handle), let port = PQport(handle) else { return HostList() }
+            return HostList(options, startingAt: String(cString: host), port: String(cString: port))
+        }
+
+        /// Its settings, including those from the environment and from a service file.
+        private var options: [String: String] {
+            guard let first = PQconninfo(handle) else { return [:] }
+            defer { PQconninfoFree(first) }
+            var options: [String: String] = [:]
+            var option = first
+            while let key = option.pointee.keyword {
+                options[String(cString: key)] = option.pointee.val.map { String(cString: $0) }
+                option += 1
+            }
+            return options
+        }
+
+        /// Asks the server for the microsecond of its start, within the time that connecting may take.
+        func identifyPrimary() throws(PostgresFailure) {
+            let statement = """
+                select timestamptz_send(pg_postmaster_start_time()) where current_setting('transaction_read_only') = 'off'
+                """
+            let seconds = max(PostgresLimits.connectSeconds, options["connect_timeout"].flatMap { Int($0) } ?? 0)
+            do {
+                primary = try rows(of: Request(statement, []), timeLimit: .seconds(seconds)).first?.first
+            } catch {
+                // A role that may not ask can still work.
+                guard isUsable else { throw error }
+            }
+        }
 
         func rows(of request: Request, timeLimit: Duration) throws(PostgresFailure) -> [[[UInt8]]] {
             if prepared.isDue(request.statement) { try prepare(request, timeLimit) }
@@ -172,6 +210,9 @@
                 } else if !mayHaveMore {
                     if request?.isOver == true { throw PostgresFailure("the statement was cancelled") }
                     if .now - heard > timeLimit { throw PostgresFailure("the server was silent for \(timeLimit)") }
+                    if .now - heard > PostgresLimits.suspectSilence, isReplaced() {
+                        throw PostgresFailure("the server does not answer, and another has become the primary")
+                    }
                 }
                 mayHaveMore = isReady
                 guard PQconsumeInput(handle) == 1 else { throw broken() }
@@ -182,6 +223,10 @@
             guard [PGRES_TUPLES_OK, PGRES_COMMAND_OK].contains(PQresultStatus(result)) else {
                 // Only the primary message: the detail may quote a state.
                 let (message, code) = (field("M", of: result), field("C", of: result))
+                // The server's own words for a refusal of `Schema.isPrimary` would puzzle an operator.
+                if code == "25001", field("R", of: result) == "call_bool_check_hook" {
+                    return .failure(PostgresFailure("the server is read-only, so its rows may be outdated", code: code))
+                }
                 return .failure(message.map { PostgresFailure($0, code: code) } ?? broken())
             }
             return .success(

@@ -22,6 +22,10 @@
         private var isRefused = false
         /// Counts statements that got no answer. All connections may then lead to a server that is dead or replaced.
         private var losses = 0
+        /// The primary that was found last, and the hosts beginning with its own.
+        private var primary: [UInt8]?
+        private var hosts = HostList()
+        private var isSearching = false
         private var isClosed = false
 
         init(
@@ -62,16 +66,20 @@
         private func grow() {
             while waiting.count > idle + connecting, connected + connecting < size, !isRefused || connecting == 0 {
                 connecting += 1
-                let thread = Thread { [losses] in self.work(knowing: losses) }
-                thread.name = "hub-postgres"
-                thread.start()
+                startThread { self.work() }
             }
+        }
+
+        private func startThread(_ body: @escaping @Sendable () -> Void) {
+            let thread = Thread(block: body)
+            thread.name = "hub-postgres"
+            thread.start()
         }
 
         private func connect() -> Connection? {
             let start = ContinuousClock.now
             do {
-                let connection = try Connection(to: address)
+                let connection = try open()
                 condition.withLock {
                     connecting -= 1
                     connected += 1
@@ -104,36 +112,86 @@
         }
 
         /// Ends a thread whose connection is of no more use, and leaves its statement to the others.
-        private func leave(_ request: Request) {
+        private func leave(_ request: Request?) {
             condition.withLock {
                 connected -= 1
-                if !request.isOver { waiting.insert(request, at: 0) }
+                if let request, !request.isOver { waiting.insert(request, at: 0) }
                 condition.signal()
                 grow()
             }
         }
 
+        // MARK: - Following the primary
+
+        /// Makes a connection. If that leads to a primary, the connections to any other server are outdated.
+        private func open() throws(PostgresFailure) -> Connection {
+            let connection = try Connection(to: address, hosts: condition.withLock { hosts })
+            try connection.identifyPrimary()
+            guard let found = connection.primary else { return connection }
+            connection.isReplaced = { self.suspect(found) }
+            condition.withLock {
+                primary = found
+                hosts = connection.hosts
+            }
+            return connection
+        }
+
+        /// The caller holds the lock.
+        private func isOutdated(_ connection: Connection) -> Bool {
+            connection.primary != nil && connection.primary != primary
+        }
+
+        /// Tells whether a silent server was replaced, and else starts a search for its successor.
+        ///
+        /// Silence alone proves nothing: the statement may be long, or wait for a lock.
+        private func suspect(_ server: [UInt8]) -> Bool {
+            condition.withLock {
+                guard server == primary else { return true }
+                if !isSearching { startThread { self.search() } }
+                isSearching = true
+                return false
+            }
+        }
+
+        /// The silent server is tried first, so that a slow primary is not left for another server that accepts writes.
+        private func search() {
+            _ = try? open()
+            Thread.sleep(forTimeInterval: PostgresLimits.searchPauseSeconds)
+            condition.withLock { isSearching = false }
+        }
+
         // MARK: - Statements
 
-        private func work(knowing losses: Int) {
+        private enum Job {
+            case run(Request)
+            case reconnect
+        }
+
+        private func work() {
             guard var connection = connect() else { return }
-            var known = losses
-            while let (request, losses) = next() {
-                if losses != known {
+            var known = condition.withLock { losses }
+            while let job = next(for: connection, knowing: known) {
+                switch job {
+                case .run(let request):
+                    if run(request, on: connection) { continue }
+                    return leave(request)
+                case .reconnect:
                     // The old one stays open meanwhile, because a full server would give its place away.
-                    if let new = try? Connection(to: address) {
+                    if let new = try? open() {
                         connection = new
                     } else if !connection.isAlive() {
-                        return leave(request)
+                        return leave(nil)
+                    }
+                    condition.withLock {
+                        known = losses
+                        idle += 1
                     }
                 }
-                known = losses
-                guard run(request, on: connection) else { return leave(request) }
             }
         }
 
         /// - Returns: `nil` if the thread is to end.
-        private func next() -> (Request, losses: Int)? {
+        private func next(for connection: Connection, knowing known: Int) -> Job? {
             condition.lock()
             defer { condition.unlock() }
             // The last connection stays, because the server may be full when it is needed again.
@@ -142,19 +200,24 @@
                 while waiting.isEmpty, !isClosed, condition.wait(until: end) {}
             } while waiting.isEmpty && !isClosed && connected == 1
             idle -= 1
-            if !waiting.isEmpty { return (waiting.removeFirst(), losses) }
+            let stays = !waiting.isEmpty && !isOutdated(connection)
+            if stays, losses == known { return .run(waiting.removeFirst()) }
+            // Connecting may take seconds, so the statement is left to whichever thread is ready first.
+            condition.signal()
+            if stays { return .reconnect }
             connected -= 1
+            grow()
             return nil
         }
 
         /// - Returns: whether the thread is idle again. If not, the statement may still need an answer.
         private func run(_ request: Request, on connection: Connection) -> Bool {
             let result = Result { try rows(of: request, on: connection) }
-            // The server may have closed it long ago and be back, or have become a standby.
-            if case .failure(let error) = result, connection.made < request.made,
-                connection.isClosed || (error as? PostgresFailure)?.code == Self.readOnly
-            {
-                return false
+            if case .failure(let error) = result {
+                if condition.withLock({ isOutdated(connection) }) { return false }
+                // The server may have closed it long ago and be back, or have stopped accepting writes.
+                let isLost = connection.isClosed || Self.readOnly.contains((error as? PostgresFailure)?.code ?? "")
+                if isLost, connection.made < request.made { return false }
             }
             if !connection.isUsable {
                 condition.withLock { losses += 1 }
@@ -176,6 +239,7 @@
             return try connection.rows(of: request, timeLimit: timeLimit)
         }
 
-        private static let readOnly = "25006"
+        /// The SQLSTATEs with which a read-only server refuses a write, and ``Schema/isPrimary``.
+        private static let readOnly = ["25006", "25001"]
     }
 #endif

@@ -7,7 +7,8 @@
     ///
     /// Each connection has a thread of its own, so no thread of Swift's pool ever waits. Connections open on demand,
     /// are replaced when they break, and all but one close after a minute without use. While the server refuses more,
-    /// statements share those that are open.
+    /// statements share those that are open. While a statement gets no answer, one more connection looks for a new
+    /// primary.
     public final class LibpqDriver: PostgresDriver, SharingQueries {
         let queries: Turns
         private let pool: Result<ConnectionPool, HubError>

@@ -72,7 +72,7 @@ final class PostgresLease: OwnershipLease {
         }
         let statement = """
             select node, note from process_hub_leases
-            where (cluster, hub) = ($1, $2) and expires > clock_timestamp() order by expires
+            where (cluster, hub) = ($1, $2) and expires > clock_timestamp() and \(Schema.isPrimary) order by expires
             """
         let notes = try await database.rows(of: statement, scope, columns: 2)
             .map { (NodeName(bytes: $0[0]), String(decoding: $0[1], as: UTF8.self)) }
@@ -117,7 +117,7 @@ extension PostgresLease {
 
     private func free(among children: [ChildID]) async throws -> [ChildID] {
         let statement = """
-            select child from unnest($3) wanted (child) where (
+            select child from unnest($3) wanted (child) where \(Schema.isPrimary) and (
                 select true from process_hub_owners granted join process_hub_leases using (cluster, hub, lease)
                 where (cluster, hub, granted.child) = ($1, $2, wanted.child) and expires > now()) is null
             """

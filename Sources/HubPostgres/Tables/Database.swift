@@ -34,9 +34,15 @@ final class Database: Sendable {
         }
     }
 
-    /// Runs a statement that may take long. Only a few run at once, so that saves and probes find a connection.
+    /// Runs a `select` that ends with its `from` clause. Only a primary answers, unless this database is read-only.
+    func read(_ statement: String, _ parameters: [PostgresParameter], columns: Int = 1) async throws -> [[[UInt8]]] {
+        let guarded = isReadOnly ? statement : "\(statement) where \(Schema.isPrimary)"
+        return try await rows(of: guarded, parameters, columns: columns)
+    }
+
+    /// Runs a read that may take long. Only a few run at once, so that saves and probes find a connection.
     func query(_ statement: String, _ parameters: [PostgresParameter], columns: Int = 1) async throws -> [[[UInt8]]] {
-        try await queries.take { try await rows(of: statement, parameters, columns: columns) }
+        try await queries.take { try await read(statement, parameters, columns: columns) }
     }
 
     /// `false` until a role that may has revised the functions.

@@ -48,6 +48,12 @@ enum Schema {
         "select * from \(function)(\((1...count).map { "$\($0)" }.joined(separator: ", ")))"
     }
 
+    /// A condition that is true on a server that accepts writes, and fails the statement on any other.
+    ///
+    /// A former primary may keep its sessions and answer reads with old rows. This asks for the read-write mode, which
+    /// a read-only transaction refuses with SQLSTATE 25001. It takes no lock, and works through poolers.
+    static let isPrimary = "exists (select from set_config('transaction_read_only', 'off', true))"
+
     /// Whether the statement is one of the few that call a function.
     static func isCall(_ statement: String) -> Bool {
         statement.hasPrefix("select * from process_hub_") && statement.hasSuffix(")")
