@@ -21,6 +21,18 @@ extension HubError.Code {
     }
 }
 
+extension NodePart {
+    /// Names a silent store in the error of a call that has missed its deadline.
+    func explained(_ error: any Error, in hub: HubID) -> any Error {
+        let reason = "; the store does not answer"
+        guard var late = error as? HubError, late.code == .deadlineExceeded, !late.message.hasSuffix(reason),
+            home?.isStoreSilent(hub) == true
+        else { return error }
+        late.message += reason
+        return late
+    }
+}
+
 extension HubError {
     /// The error for a call whose instance lost the right to serve while it ran.
     init(interrupted call: String) {

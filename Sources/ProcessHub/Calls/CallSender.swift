@@ -97,7 +97,7 @@ final class CallSender: NodePart, Sendable {
         }
         switch end {
         case .result(let bytes): return bytes
-        case .failure(let error): throw error
+        case .failure(let error): throw explained(error, in: call.id.hub)
         }
     }
 

@@ -69,7 +69,11 @@ extension CallDriver {
             if instance.needsAdmission(frame) {
                 try await server.untilAdmitted(&frame, to: instance, method)
             }
-            if try await server.callHere(instance, method, arguments, result, frame) { return nil }
+            do {
+                if try await server.callHere(instance, method, arguments, result, frame) { return nil }
+            } catch {
+                throw explained(error, in: id.hub)
+            }
         }
         return try await sender.callRemotely(id, method, try sender.encode(arguments, for: id, method), frame)
     }

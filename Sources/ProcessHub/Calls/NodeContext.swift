@@ -157,6 +157,8 @@ protocol Home: AnyObject, Sendable {
     func raiseRecentRoute(of id: ProcessID, to route: Route)
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool
+    /// Whether the hub's store leaves this node's reads unanswered.
+    func isStoreSilent(_ hub: HubID) -> Bool
     /// Whether the node or hub is shutting down, and no member takes the process.
     func hasNoSuccessor(_ id: ProcessID) -> Bool
     /// Why a process that keeps failing cannot start with its host's release. Waiting callers are notified when that

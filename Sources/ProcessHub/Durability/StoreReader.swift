@@ -23,6 +23,9 @@ final class StoreReader: Sendable {
     private struct State {
         var waiting: [Question] = []
         var requests = 0
+        /// The requests that the store has, and since when none of them has ended.
+        var unanswered = 0
+        var silentSince = Instant.zero
     }
 
     /// The maximum concurrent requests, and reads per request.
@@ -39,6 +42,11 @@ final class StoreReader: Sendable {
         self.tell = tell
         self.store = store
         self.deadlines = deadlines
+    }
+
+    /// Whether the store has been asked, and has answered nothing for a while.
+    var isSilent: Bool {
+        state.withLock { $0.unanswered > 0 && $0.silentSince.duration(to: Clock.elapsed()) >= Limits.storeDoubt }
     }
 
     func children(of hub: HubID, after last: ChildID?, limit: Int = Limits.storePage) async throws -> [StoredRecord] {
@@ -138,7 +146,15 @@ final class StoreReader: Sendable {
             throw HubStorage.Fault(description: "this node's store is not the one that the members use")
         }
         let late = HubStorage.Fault(description: "no answer in \(Limits.storeAnswer)")
+        state.withLock { state in
+            if state.unanswered == 0 { state.silentSince = Clock.elapsed() }
+            state.unanswered += 1
+        }
         let result = await deadlines.within(Limits.storeAnswer, body) ?? .failure(late)
+        state.withLock { state in
+            state.silentSince = Clock.elapsed()
+            state.unanswered -= 1
+        }
         // Many reads have no ticket, and a node without calls makes no others.
         if case .failure(let error) = result { tell([.storeAnswered(.none, .failed("\(error)"))]) }
         return try result.get()

@@ -162,6 +162,7 @@ final class HubRuntime: NodeComponent {
 
 extension HubRuntime {
     var storage: HubStorage? { handler.storage }
+    var isStoreSilent: Bool { storage?.reader.isSilent == true }
     var durability: Durability { handler.durability }
     var claimant: Claimant? { handler.claimant }
 

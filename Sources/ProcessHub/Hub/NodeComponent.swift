@@ -32,6 +32,8 @@ protocol NodeComponent: AnyObject, Sendable {
     func wakeIfPossible(_ id: ProcessID, calledAt: Instant, demand: Demand?) -> WakeProgress
     /// Whether the component is shutting down, and no member takes the child.
     func hasNoSuccessor(_ child: ChildID) -> Bool
+    /// Whether its store leaves this node's reads unanswered.
+    var isStoreSilent: Bool { get }
     /// Waits until `isInformed` is true.
     ///
     /// - Throws: ``HubError`` if the node has left, or the task is cancelled.

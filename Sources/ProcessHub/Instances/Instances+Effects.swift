@@ -10,6 +10,9 @@ extension Instances: InstanceHost {
 
     func perform(_ effect: InstanceEffect, for instance: Instance) {
         switch effect {
+        case .report(.failed(let id, .timedOut)) where instance.awaitsState.load(ordering: .relaxed):
+            let why = "its saved state did not arrive in time: the store or a replica does not answer"
+            instance.owner.report(.failed(id, StartFault(.startFailed, why)))
         case .report(let report): instance.owner.report(report)
         case .reportStart: StartBatch.report([(instance.activation, instance)])
         case .setTimer(let due): setTimer(of: instance, to: due)

@@ -234,7 +234,10 @@ extension Instances {
         guard let copies = instance.owner.copies else { return nil }
         var (found, child) = (StartingState(order), order.child)
         let mayHaveState = copies.mayHaveState(instance.kind)
+        instance.awaitsState.store(mayHaveState, ordering: .relaxed)
         let recovery = mayHaveState ? await copies.recover(found.activating(child)) : nil
+        // The start's deadline cancels this task before it reports the failure.
+        if !Task.isCancelled { instance.awaitsState.store(false, ordering: .relaxed) }
         if order.isRefuted(by: recovery) { return .wrongSpeculation }
         if let recovery, let (why, epoch) = found.take(recovery) {
             if let epoch { instance.owner.report(.outdated(order.instance, by: epoch)) }

@@ -143,6 +143,8 @@ public final class Node: Service, Home {
 
     func lastTurns(of id: ProcessID) -> [TurnID] { instances.lastTurns(of: id) }
 
+    func isStoreSilent(_ hub: HubID) -> Bool { components[hub]?.isStoreSilent == true }
+
     func hasNoSuccessor(_ id: ProcessID) -> Bool {
         instances.isLeaving || components[id.hub]?.hasNoSuccessor(id.child) == true
     }

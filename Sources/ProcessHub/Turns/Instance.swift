@@ -77,6 +77,8 @@ final class Instance: Sendable {
     let role: Role
     /// It was woken for a call that has not arrived yet.
     let awaitsFirstCall: Atomic<Bool>
+    /// Its start waits for its saved state, so its initializer has not begun.
+    let awaitsState = Atomic(false)
 
     init(_ order: StartOrder, kind: KindPlan, owner: InstanceOwner, standIn: (any DistributedActor, InstanceInfo)) {
         (self.owner, self.kind, child, role) = (owner, kind, order.child.id, order.role)
