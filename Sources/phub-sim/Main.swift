@@ -11,10 +11,10 @@ struct SimulateCommand: ParsableCommand {
         discussion: """
             The same seed gives the same run, to the byte. Without --seed or --scenario, a campaign of --seeds runs, from \
             --start-seed on; it stops at the first seed that breaks a promise, prints the line that replays it, and ends \
-            with status 1.
+            with status 1. If it is interrupted, it reports the seeds that it has finished.
             """)
 
-    @Option(help: "Run this seed alone.")
+    @Option(help: "Run this seed alone. With --scenario, it varies the timing.")
     var seed: UInt64?
     @Option(help: "The number of seeds to run.")
     var seeds: UInt64 = 100
@@ -31,6 +31,10 @@ struct SimulateCommand: ParsableCommand {
     var profile: Profile?
     @Option(help: "Run a scenario file.")
     var scenario: String?
+    @Option(help: "Check that each known bug still fails its scenario in this folder.")
+    var knownBugs: String?
+    @Option(help: "How many seeds of a campaign run at once, up to the number of cores.")
+    var jobs = CampaignRunner.cores
     @Flag(help: "Print every event and every effect.")
     var trace = false
     @Flag(help: "Reduce the faults of a seed or a scenario that fails, and print what is left as a scenario.")
@@ -52,6 +56,7 @@ struct SimulateCommand: ParsableCommand {
 
     func validate() throws {
         guard seconds > 0, seconds <= 86_400 else { throw ValidationError("--seconds must be 1 to 86400") }
+        guard jobs >= 1 else { throw ValidationError("--jobs must be 1 or more") }
         guard rarest >= 0 else { throw ValidationError("--rarest must be 0 or more") }
         guard nodes.range.lowerBound >= 1, nodes.range.upperBound <= Seats.most else {
             throw ValidationError("--nodes must be 1 to 1024")
@@ -64,6 +69,7 @@ struct SimulateCommand: ParsableCommand {
     func run() throws {
         if traffic { return TrafficReport.print() }
         if hubTraffic { return TrafficReport.printHubs() }
+        if let knownBugs { return try checkKnownBugs(in: knownBugs) }
         if let scenario { return try runScenario(at: scenario) }
         var campaign = Campaign(nodes: nodes.range, duration: .seconds(seconds), profile: profile)
         campaign.hasHubs = !withoutHubs
@@ -74,20 +80,44 @@ struct SimulateCommand: ParsableCommand {
         try runOne(drawn)
     }
 
+    private func checkKnownBugs(in folder: String) throws {
+        var areAllShown = true
+        for bug in KnownBug.allCases {
+            let (isShown, report) = bug.check(try script(at: "\(folder)/\(bug.rawValue).txt"))
+            print(report)
+            if !isShown { areAllShown = false }
+        }
+        if !areAllShown { throw ExitCode.failure }
+    }
+
     private func runScenario(at path: String) throws {
-        let text = try SourceFile.text(at: path)
+        var script = try script(at: path)
+        guard script.isPlain || !shrink else { throw ValidationError("--shrink cannot write a setup or its steps") }
+        if let seed { script.plan.seed = seed }
+        try runOne(script.plan, steps: script.steps)
+    }
+
+    private func script(at path: String) throws -> Script {
         do {
-            try runOne(try Scenario.plan(of: text))
+            return try Script(SourceFile.text(at: path))
         } catch let fault as Scenario.Fault {
             throw ValidationError("\(path), \(fault)")
         }
     }
 
-    private func runOne(_ plan: Plan) throws {
-        let result = Simulation.run(plan, reporter: trace ? { print($0) } : nil)
+    private func runOne(_ plan: Plan, steps: [UserStep] = []) throws {
+        let result = Simulation.run(plan, steps: steps, reporter: trace ? { print($0) } : nil)
         print("trace \(Text.hex(result.traceHash)), \(result.coreEvents) events, \(result.calls) calls")
         if let delays = result.delays { print(delays) }
-        guard let violation = result.violation else { return print("clean") }
+        for bug in KnownBug.allCases {
+            if let violation = result.knownBugs[bug] { print("known bug \(bug.rawValue): \(violation)") }
+        }
+        guard let violation = result.violation else {
+            if result.knownBugs.isEmpty { return print("clean") }
+            // Only a random run may pass with a known bug.
+            if scenario == nil { return }
+            throw ExitCode.failure
+        }
         print(violation)
         if shrink {
             var shrinker = Shrinker(plan, rule: violation.rule)
@@ -97,19 +127,18 @@ struct SimulateCommand: ParsableCommand {
     }
 
     private func runCampaign(_ planned: Campaign) throws {
-        var campaign = planned
-        var failures = 0
-        let clock = ContinuousClock()
-        let start = clock.now
-        for seed in startSeed..<(startSeed + seeds) {
-            let result = campaign.run(seed)
-            guard let violation = result.violation else { continue }
-            print("\(violation)\n\(result.replay)")
-            failures += 1
-            if !keepGoing { throw ExitCode.failure }
+        var runner = CampaignRunner(planned, seeds: startSeed..<(startSeed + seeds))
+        let signal = runner.run(jobs: min(jobs, CampaignRunner.cores), keepsGoing: keepGoing)
+        let campaign = runner.campaign
+        let report = CampaignReport(campaign, failures: runner.failures, in: runner.elapsed)
+        if campaign.seeds > 0 { report.print() }
+        if let signal {
+            let rest = "--start-seed \(startSeed + campaign.seeds) --seeds \(seeds - campaign.seeds)"
+            print("interrupted after \(campaign.seeds) of \(seeds) seeds; continue with \(rest)")
+            throw ExitCode(128 + signal)
         }
-        CampaignReport(campaign, failures: failures, in: clock.now - start).print(rarest: rarest)
-        if failures > 0 { throw ExitCode.failure }
+        if campaign.seeds == seeds { report.printMarks(rarest: rarest) }
+        if runner.failures > 0 { throw ExitCode.failure }
         // Full coverage needs many seeds and no profile.
         let covered: [Profile?] = [nil, .forks, .records, .stops, .entities, .recommended, .overload]
         guard !withoutHubs, seeds >= 500, covered.contains(profile) else { return }

@@ -113,17 +113,14 @@ struct CampaignTests {
         #expect(Simulation.run(PlanMaker.plan(seed: 6, nodes: 3, duration: .seconds(3))).traceHash != hashes[0])
     }
 
-    @Test("every exception of the checkers quotes a sentence of the promises")
-    func exceptions() throws {
-        let promises = try SimulationFiles.text(of: "../PROMISES.md").split(whereSeparator: \.isWhitespace)
-            .joined(separator: " ")
-        let table = try SimulationFiles.text(of: "README.md").split(separator: "\n")
-            .drop { !$0.hasPrefix("| Situation") }.prefix { $0.hasPrefix("|") }.dropFirst(2)
-        #expect(!table.isEmpty)
-        for row in table {
-            let quotations = row.matches(of: #/"([^"]+)"/#).map(\.output.1)
-            #expect(!quotations.isEmpty && quotations.allSatisfy { promises.contains($0) }, "\(row)")
-        }
+    @Test("seeds that run at once give the same results, in the same order")
+    func jobs() async {
+        var campaign = Campaign(nodes: 1...3, duration: .seconds(1), profile: .calm)
+        campaign.hasHubs = false
+        var hashes: [UInt64] = []
+        await campaign.run(1..<9, jobs: 3) { hashes.append($0.traceHash) }
+        let expected = (1..<9).map { Simulation.run(campaign.plan(of: $0)).traceHash }
+        #expect(hashes == expected)
     }
 
     @Test("regression seeds are well formed, and pass in a thorough run")

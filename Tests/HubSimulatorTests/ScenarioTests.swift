@@ -12,10 +12,11 @@ struct ScenarioTests {
 
     @Test("every scenario is well formed, and meets its expectations", arguments: SimulationFiles.scenarios)
     func scenarios(name: String) async throws {
-        let plan = try Scenario.plan(of: SimulationFiles.scenario(name))
-        #expect(!plan.expectations.isEmpty)
+        let script = try Script(SimulationFiles.scenario(name))
+        #expect(!script.plan.expectations.isEmpty || !script.isPlain)
         guard Thorough.isOn || Self.quick.contains(name) else { return }
-        let result = Simulation.run(plan)
+        let result = Simulation.run(script.plan, steps: script.steps)
+        #expect(result.knownBugs.isEmpty)
         #expect(result.violation == nil, "\(name): \(result.violation?.description ?? "")")
         await Task.yield()
     }
@@ -71,6 +72,19 @@ struct ScenarioTests {
         let plan = try Scenario.plan(of: "nodes 3\nabsent f\nseconds 5\n\(line)\n")
         #expect(plan.seats == 6)
         #expect(Simulation.run(plan).violation?.rule == .expectation)
+    }
+
+    @Test(
+        "an invalid setup or step is refused with its line number",
+        arguments: [
+            "setup cloud", "idle 0s", "rows 0", "at 3s: call", "at 3s: call x", "at 3: call x on a",
+            "at 3s: call x on z",
+            "at 3s: call x on a to b", "at 3s: send x on a", "at 3s: move x on a to z", "at 31s: stop x on a",
+            "at 3s: call x on a every 0s for 1s", "at 3s: explode b",
+        ])
+    func invalidStep(line: String) {
+        let fault = #expect(throws: Scenario.Fault.self) { try Script("setup entities\n\(line)\n") }
+        #expect(fault?.line == 2)
     }
 
     @Test("a scenario with too many twins is refused")

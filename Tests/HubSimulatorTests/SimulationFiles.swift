@@ -9,8 +9,10 @@ enum SimulationFiles {
         .appending(path: "Simulation")
 
     /// The names of all scenarios, sorted.
-    static var scenarios: [String] {
-        let names = try? FileManager.default.contentsOfDirectory(atPath: folder.appending(path: "Scenarios").path)
+    static var scenarios: [String] { names(in: "Scenarios") }
+
+    static func names(in path: String) -> [String] {
+        let names = try? FileManager.default.contentsOfDirectory(atPath: folder.appending(path: path).path)
         return (names ?? []).filter { $0.hasSuffix(".txt") }.sorted()
     }
 

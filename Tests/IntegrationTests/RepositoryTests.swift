@@ -75,7 +75,7 @@ struct RepositoryTests {
             ),
             ("HubSQLite", ["HubCore", "HubStores", "Foundation", "GRDB"]),
             ("HubPostgres", ["HubCore", "HubStores", "CPostgres", "Foundation", "Synchronization"]),
-            ("phub-sim", ["HubSimulator", "ArgumentParser", "Glibc", "Musl", "Darwin"]),
+            ("phub-sim", ["HubSimulator", "ArgumentParser", "Synchronization", "Glibc", "Musl", "Darwin"]),
             (
                 "HubTransport",
                 [

@@ -3,7 +3,8 @@
 # Runs the simulator, optimised, on many more seeds than the suite does.
 #
 #   dev/long/simulate.sh [SEEDS [FIRST]]     SEEDS seeds (default 500) of each profile and of random mixes, from FIRST
-#   dev/long/simulate.sh regressions         the seeds that have found a bug, the scenarios, and four of each profile
+#   dev/long/simulate.sh regressions         the seeds that have found a bug, the scenarios, the known bugs, and four
+#                                            seeds of each profile
 #   dev/long/simulate.sh planted [MOST [FIRST [BUGS]]]
 #                                            seeds needed to find each planted bug, up to MOST (default 20000), from
 #                                            FIRST; BUGS is an optional comma-separated filter
@@ -88,15 +89,18 @@ profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies
 case "${1:-}" in
 regressions)
     release=$(simulator release)
-    # Only a run that fails prints anything.
+    # A run that passes prints only the known bugs that it has met.
     {
+        echo --known-bugs Simulation/KnownBugs
         sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt
         printf -- '--scenario %s\n' Simulation/Scenarios/*.txt
         printf -- '--seeds 4 --start-seed 1 --nodes 3 --seconds 6 --profile %s\n' "${profiles[@]}" recommended activities overload
     } |
         xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
-            sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }' "$release"
-    echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, the scenarios and the profiles: no violation"
+            sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }
+                printf "%s\n" "$report" | sed -n "/^known bug/s|^|phub-sim $*: |p"' "$release"
+    echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, the scenarios and the profiles: no new violation"
+    echo "each known bug still fails its scenario"
     ;;
 planted)
     export PHUB_PLANTED_SEEDS=${2:-20000} PHUB_PLANTED_FIRST=${3:-1} PHUB_PLANTED_BUGS=${4:-}

@@ -2,8 +2,8 @@
 
 internal import HubCore
 
-/// Runs many seeds in sequence.
-package struct Campaign {
+/// Runs many seeds, and adds up their results.
+package struct Campaign: Sendable {
     package var nodes: ClosedRange<Int>
     package var duration: Time
     package var profile: Profile?
@@ -20,6 +20,11 @@ package struct Campaign {
     package private(set) var simulated: Time = 0
     package private(set) var seeds: UInt64 = 0
     package private(set) var delays: Delays?
+    /// How many seeds met each known bug, and the command that replays the first.
+    package private(set) var knownBugs: [KnownBug: (seeds: Int, replay: String)] = [:]
+
+    /// How many results of each job may wait for a slow seed before them.
+    private static let lead = 16
 
     package init(nodes: ClosedRange<Int>, duration: Time, profile: Profile? = nil) {
         self.nodes = nodes
@@ -43,7 +48,33 @@ package struct Campaign {
         return result
     }
 
+    /// Runs up to `jobs` seeds at once, until all are done or the task is cancelled. The totals stay as they are.
+    ///
+    /// - Parameter take: receives the results in the order of their seeds.
+    package func run(_ seeds: Range<UInt64>, jobs: Int, take: (RunResult) -> Void) async {
+        await withTaskGroup(of: RunResult.self) { group in
+            var unstarted = seeds.makeIterator()
+            var running = 0
+            var early: [UInt64: RunResult] = [:]
+            var next = seeds.lowerBound
+            while !Task.isCancelled {
+                while running < jobs, early.count < jobs * Self.lead, let seed = unstarted.next() {
+                    group.addTask { Simulation.run(plan(of: seed)) }
+                    running += 1
+                }
+                guard let finished = await group.next() else { return }
+                running -= 1
+                early[finished.plan.seed] = finished
+                while let result = early.removeValue(forKey: next) {
+                    take(result)
+                    next += 1
+                }
+            }
+        }
+    }
+
     package mutating func add(_ result: RunResult) {
+        for bug in result.knownBugs.keys { knownBugs[bug, default: (0, result.replay)].seeds += 1 }
         marks.add(result.marks)
         reach.addOnce(result.marks)
         coreEvents += result.coreEvents

@@ -3,6 +3,8 @@
 package struct RunResult: Sendable {
     package var plan: Plan
     package var violation: Violation?
+    /// The first violation by each known bug that the run went on past.
+    package var knownBugs: [KnownBug: Violation]
     package var traceHash: UInt64
     package var coreEvents: UInt64
     package var calls: UInt64
@@ -31,14 +33,20 @@ package enum Simulation {
     ///
     /// - Parameter reporter: receives each line of the trace.
     package static func run(
-        _ plan: Plan, meddler: (any Meddler)? = nil, reporter: ((String) -> Void)? = nil
+        _ plan: Plan, steps: [UserStep] = [], meddler: (any Meddler)? = nil, reporter: ((String) -> Void)? = nil
     ) -> RunResult {
         let world = World(plan, meddler: meddler, reporter: reporter)
+        world.hubs?.isScripted = !steps.isEmpty
+        for step in steps where world.violation == nil {
+            world.run(until: step.time)
+            world.offer(.resident(.hubOrder(.step(step))), to: world.nodes[step.seat])
+        }
         world.run()
         world.marks.add(world.judge.marks)
         if let hubs = world.hubs { world.marks.add(hubs.marks) }
         return RunResult(
-            plan: plan, violation: world.violation, traceHash: world.traceHash, coreEvents: world.coreEvents,
+            plan: plan, violation: world.violation, knownBugs: world.hubs?.knownBugs ?? [:],
+            traceHash: world.traceHash, coreEvents: world.coreEvents,
             calls: world.callsEnded, operations: world.operationsEnded, simulated: world.now, marks: world.marks,
             delays: world.hubs?.liveness?.delays)
     }

@@ -32,30 +32,31 @@ struct ActivityLedger {
     /// The arguments and results of calls with reports, because a simulated call carries only its number.
     var reports: [Int: ActivityReport] = [:]
     var results: [Int: Bool] = [:]
-    /// The processes that have merged a state with one copy. That is a fork, so their activities may begin again.
+    /// The processes that have merged a state with one copy. Their activities may begin again.
     var forked: Set<ChildID> = []
 
     mutating func begin(_ key: Int, on hub: HostedHub) {
         entries[key]?.begins += 1
-        guard let entry = entries[key], entry.begins > Self.terms[entry.name]?.attempts ?? 0, hub.world.losesNothing,
-            forked.isDisjoint(with: [entry.maker, entry.maker.heir])
+        guard let entry = entries[key], entry.begins > Self.terms[entry.name]?.attempts ?? 0, hub.world.losesNothing
         else { return }
-        hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times")
+        let isForked = !forked.isDisjoint(with: [entry.maker, entry.maker.heir])
+        let bug = isForked ? .mergeRepeatsActivity : hub.world.once.revived[key]
+        hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times", knownAs: bug)
     }
 
     /// Call this at rest.
     func check(on hub: HostedHub) {
         for (key, entry) in entries.sorted(by: { $0.key < $1.key }) {
             guard let fault = fault(of: key, entry, in: hub.world) else { continue }
-            return hub.complain(.lost, "activity \(key) of \(entry.maker) \(fault)")
+            let isSaved = hub.world.stops.isSaved(entry.increment)
+            let bug = isSaved ? nil : StopBook.bug(skippingSaveOf: entry.maker, in: hub.world)
+            hub.complain(.lost, "activity \(key) of \(entry.maker) \(fault)", knownAs: bug)
         }
     }
 
     private func fault(of key: Int, _ entry: Entry, in world: HubWorld) -> String? {
         guard world.stops.isSaved(entry.increment) else {
-            // Without a shared store, a tombstone may meet a second instance, and make its saves needless.
-            let mayBeUnsaved = world.plan.conditions.hubs.store != .shared && StopBook.victims.contains(entry.maker)
-            return entry.begins == 0 || mayBeUnsaved ? nil : "has begun, and was never saved"
+            return entry.begins == 0 ? nil : "has begun, and was never saved"
         }
         let (answer, letter) = (
             entry.then.flatMap(world.stops.effect(of:)).flatMap { answers[$0] }, world.stops.deadLetters[key]

@@ -76,11 +76,11 @@ struct CallBook {
         // Only another instance may run a call again, on a state that lacks it: the successor of one that could not
         // save it, or the instance on the other side of a partition.
         if let executor = calls[number].executor,
-            executor == (hub.runNumber, instance)
-                || (contains(state, calls[number].increment) && !hub.world.once.forkedTimers.contains(number))
+            executor == (hub.runNumber, instance) || contains(state, calls[number].increment)
                 || (!hub.hasCopies && !hub.world.isDivided(child, of: hub.id))
         {
-            hub.complain(.twice, "call \(number) to \(child) is executed twice (S6)")
+            let bug = hub.world.once.revived[number]
+            hub.complain(.twice, "call \(number) to \(child) is executed twice (S6)", knownAs: bug)
         }
         calls[number].executor = (hub.runNumber, instance)
         if calls[number].end == .failed(.notExecuted) {

@@ -34,6 +34,8 @@ struct DesiredBook {
     struct Certain {
         var version: DesiredChild.Version
         var runNumbers: [Int]
+        /// The known bug that may undo it.
+        var bug: KnownBug?
     }
 
     /// How long a request may stay in flight.
@@ -113,10 +115,12 @@ struct DesiredBook {
         case .stopped(_, holders: 0): break  // Only its host knew it.
         case .stopped(_, let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), !held.isRunning else { break }
-            held.check(holders, hub, answer)
-            guard held.isHighest, record.looseSpeculation < now else { break }
-            record.stopped = Certain(version: held.version, runNumbers: held.runNumbers)
-            checkStopped(answer.child, hub)
+            let isHidden = Self.isHidden(stop: work.key, of: answer.child, on: hub, registries)
+            held.check(holders, hub, answer, knownAs: isHidden ? .sleepHidesStop : nil)
+            guard held.isHighest else { break }
+            let bug: KnownBug? = record.looseSpeculation < now ? nil : .stoppedEntityReturns
+            record.stopped = Certain(version: held.version, runNumbers: held.runNumbers, bug: bug)
+            checkStopped(answer.child, hub, knownAs: bug)
         case .changed(let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), held.isPermanent else {
                 break
@@ -129,6 +133,13 @@ struct DesiredBook {
         case .failed: break
         }
         records[key] = record
+    }
+
+    /// Whether the caller's node has replaced an entity's stop, which others hold, with a record of its own.
+    private static func isHidden(stop: RequestID, of child: ChildID, on hub: HostedHub, _ all: [HubRegistry]) -> Bool {
+        guard hub.mayBeUnlisted(child), hub.world.plan.conditions.hubs.leaseTime != nil else { return false }
+        func holds(_ node: any MachineHolder) -> Bool { node.look { KnownDesired(child, $0.registry)?.origin } == stop }
+        return !holds(hub) && all.contains { holds($0.holder) }
     }
 
     private func loosen(_ record: inout Record, _ work: AskedWork, until time: Time) {
@@ -193,16 +204,16 @@ struct DesiredBook {
         guard let stopped = records[HubChild(hub: hub.id, child: instance.child)]?.stopped,
             stopped.runNumbers.contains(hub.runNumber)
         else { return }
-        hub.complain(.resurrection, "\(instance.child) was stopped, and is activated again (S9)")
+        hub.complain(.resurrection, "\(instance.child) was stopped, and is activated again (S9)", knownAs: stopped.bug)
     }
 
     /// Without faults, an acknowledged stop leaves no instance, not even a terminating one.
-    private func checkStopped(_ child: ChildID, _ hub: HostedHub) {
+    private func checkStopped(_ child: ChildID, _ hub: HostedHub, knownAs bug: KnownBug?) {
         guard hub.world.isCalm else { return }
         for other in hub.world.hubs(of: hub.id) {
             guard other.places.keys.contains(where: { $0.child == child }) else { continue }
             hub.complain(
-                .resurrection, "\(child) is said to be stopped and runs on \(other.name) (S9)")
+                .resurrection, "\(child) is said to be stopped and runs on \(other.name) (S9)", knownAs: bug)
         }
     }
 }
@@ -269,16 +280,16 @@ private struct Holding {
     }
 
     /// S8: the record has as many holders as reported, and at least a majority or the gossip fanout.
-    func check(_ holders: Int, _ hub: HostedHub, _ answer: ChildAnswer) {
+    func check(_ holders: Int, _ hub: HostedHub, _ answer: ChildAnswer, knownAs bug: KnownBug? = nil) {
         if isRunning, hub.world.isOvertaken(answer.child, on: hub) { return }
         // A node that dropped the start because a horizon passed it needs no tombstone.
         if !isRunning, hub.world.isDroppedAnywhere(answer.child, hub.id) { return }
         if holders > count {
-            hub.complain(.holders, "\(answer.child): said to be held by \(holders), and \(count) do (S8)")
+            hub.complain(.holders, "\(answer.child): said to be held by \(holders), and \(count) do (S8)", knownAs: bug)
         }
         let fanout = (hub.world.plan.conditions.hubs.setup.synchronization as? Gossip).map { max(2, $0.fanout) }
         if count < min(smallestView / 2 + 1, fanout ?? .max) {
-            hub.complain(.holders, "\(answer.child): held by \(count) of at least \(smallestView) (S8)")
+            hub.complain(.holders, "\(answer.child): held by \(count) of at least \(smallestView) (S8)", knownAs: bug)
         }
     }
 }

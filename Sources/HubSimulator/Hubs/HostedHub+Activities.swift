@@ -16,11 +16,16 @@ extension HostedHub {
         guard storeChance.below(6) == 0, let instance = instances[number], !instance.life.isStopAsked,
             let owed = instance.record?.writer.agenda.state, !owed.isStopAsked
         else { return }
-        let child = instance.id.child
         if storeChance.below(4) == 0, let send = owed.allSends.last(where: \.isActivity) {
             world.activities.entries[CallBook.state(in: send.call.arguments)]?.mayBeCancelled = true
             change(agendaOf: number) { $0.cancel(activity: send.receiver.child.rawValue, in: id) }
         }
+        addActivity(in: number)
+    }
+
+    func addActivity(in number: UInt64) {
+        guard let instance = instances[number] else { return }
+        let child = instance.id.child
         let (key, name) = (world.calls.begin(child, of: self), storeChance.pick(ActivityLedger.terms.keys.sorted()))
         let then = storeChance.below(3) > 0 ? world.calls.begin(child, of: self) : nil
         world.activities.entries[key] = ActivityLedger.Entry(

@@ -49,7 +49,7 @@ struct CallSending {
 extension HostedHub {
     /// Issues increment calls from this node.
     func makeCalls() {
-        guard !world.isClosing, !isLeaving else { return nextCalls = nil }
+        guard !world.isClosing, !world.isScripted, !isLeaving else { return nextCalls = nil }
         let overdue = nextCalls?.duration(to: now) ?? .zero
         nextCalls = now.advanced(by: .nanoseconds(callChance.within(.milliseconds(20)...(.milliseconds(1_000)))))
         if world.isRecommended { return callEntities(overdue: overdue) }
@@ -214,7 +214,8 @@ extension HostedHub {
         checkLiveness(of: call, end)
         if let purpose = call.purpose { return ended(call, purpose, end) }
         if end != .answered, isOwedAnAnswer(call) {
-            complain(.unserved, "call \(call.number) to \(call.child) fails, and processes only moved")
+            let failure = now < call.deadline ? "fails" : "passes its deadline"
+            complain(.unserved, "call \(call.number) to \(call.child) \(failure), and processes only moved")
         }
         world.calls.end(call.number, end, on: self)
     }

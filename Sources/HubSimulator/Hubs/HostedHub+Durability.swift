@@ -116,8 +116,7 @@ extension HostedHub {
                 let state = world.calls.merge(
                     theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine), at: world.now)
                 for fork in [mine] + theirs {
-                    let timers = (try? RecordContents(fork))?.library.allTimers ?? []
-                    world.once.forkedTimers.formUnion(timers.map { CallBook.state(in: $0.call.arguments) })
+                    if let record = try? RecordContents(fork).library { world.once.merged(record) }
                     if fork.lineage?.id.copies == 1 { world.activities.forked.insert(child.id) }
                 }
                 merged = try? RecordWriter.merge([mine] + theirs, as: (1, CallBook.bytes(of: state)), with: mine.gate)

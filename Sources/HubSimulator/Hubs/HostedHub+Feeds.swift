@@ -27,7 +27,11 @@ extension HostedHub {
     func subscribe(to child: ChildID) {
         let hasFew = speculates || world.isRecommended
         if hasFew, callChance.below(speculates ? 50 : 5) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
-        guard feeds[child] == nil, feeds.count < 4 else { return }
+        if feeds.count < 4 { follow(child) }
+    }
+
+    func follow(_ child: ChildID) {
+        guard feeds[child] == nil else { return }
         if mayBeUnlisted(child) { post(.followed(child, true)) }
         var feed = Feed(
             id: resident.mint(), source(of: child), mayBeUnlisted: mayBeUnlisted(child),
@@ -99,8 +103,9 @@ extension HostedHub {
             case .rewound(let cursor):
                 // A node that has missed a stop finds the log of the next life, or offers that of the last.
                 let isStopped = own.hasMetOtherLife || own.last.map { hasEnded($0, of: child) } ?? true
-                if world.losesNothing, !world.mayFork, !(isStopped && world.isMortal(child)) {
-                    complain(.lost, "\(child) has lost the event \(cursor)")
+                if world.losesNothing, !world.mayFork {
+                    let bug: KnownBug? = isStopped && world.isMortal(child) ? .stopRewindsReader : nil
+                    complain(.lost, "\(child) has lost the event \(cursor)", knownAs: bug)
                 }
                 return false
             case .events(let log):

@@ -81,7 +81,9 @@ extension HostedHub {
             if instance.gate.runningCount == 0, !instance.waiters.isEmpty {
                 complain(.contract, "\(child) leaves a call")
             }
-            if instance.order.cause == .move, instance.life.isStopAsked || isStopped(child) {
+            if instance.order.cause == .move,
+                instance.life.isStopAsked || isStopped(child) || world.stops.mayHaveStopped(child, since: world.now)
+            {
                 world.liveness?.lateStarts[child] = instance.openSince + Time(Limits.movedRecord)
             }
             instances[number] = nil

@@ -122,7 +122,7 @@ extension HostedHub {
         if case .forget = once { return true }
         world.once.willExecute(caller.number, on: instances[number]?.state ?? 0, in: self, isSend: once.awaitsCommit)
         let hasReturned = invoke(caller.number, in: number, mayOwe: !once.awaitsCommit)
-        if world.hasStops, hasReturned { mayStop(number) }
+        if world.hasStops, !world.isScripted, hasReturned { mayStop(number) }
         change(agendaOf: number) { $0.finish(once, keeping: StoredReply(bytes: [], isFailure: !hasReturned), at: wall) }
         return true
     }
@@ -162,11 +162,18 @@ extension HostedHub {
             agenda.publish(bytes)
             return log.count == 0 ? 0 : CallBook.state(in: log[log.count - 1].bytes)
         }
+        if world.isScripted { return runScriptedMethod(of: call, in: number) }
         if mayOwe, world.plan.conditions.hubs.hasActivities, !world.isClosing { mayPerform(in: number) }
         guard mayOwe, !world.isClosing, storeChance.below(2) == 0,
             let receiver = storeChance.below(2) == 0 ? child : world.someChild(of: id, &storeChance)
         else { return }
         if world.hasStops, receiver != child { return makeSends(from: number, to: receiver) }
+        owe(receiver, in: number)
+    }
+
+    /// Sets a timer if the receiver is the instance's own child, and sends otherwise.
+    func owe(_ receiver: ChildID, in number: UInt64) {
+        guard let child = instances[number]?.id.child, let state = instances[number]?.state else { return }
         let owed = world.calls.begin(receiver, of: self)
         let debt = OnceBook.Debt(hub: id, maker: child, increment: state, receiver: receiver, madeAt: world.now)
         world.once.add(debt, as: owed)

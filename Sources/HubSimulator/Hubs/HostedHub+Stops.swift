@@ -12,7 +12,10 @@ extension HostedHub {
             let target = Seats.name(chance.index(below: world.plan.nodes))
             return move(chance.pick([child, child.heir]), to: target, deadline: deadline)
         }
-        let child = chance.pick(StopBook.victims)
+        requestStop(of: chance.pick(StopBook.victims))
+    }
+
+    func requestStop(of child: ChildID) {
         guard isInformed, !isPartitioned, rows[child] != nil || world.plan.conditions.hubs.idle != nil else { return }
         let options = StopOptions(deadline: .nanoseconds(HubConditions.longestDeadline))
         guard rows[child] == nil else { return requestStop(of: child, options) }

@@ -107,7 +107,9 @@ extension HostedHub {
         if let start = world.liveness?.lateStarts[call.child], start > began, end == .answered,
             world.now < start + LivenessBook.answer
         {
-            return
+            guard world.now - max(began, world.liveness?.faultsEnd ?? 0) > LivenessBook.answer else { return }
+            let text = "call \(call.number) to \(call.child) is answered after \((world.now - began) / 1_000_000) ms"
+            return complain(.unserved, text, knownAs: .stopAfterMoveDelaysStart)
         }
         if let fault = world.liveness?.ended(callOf: began, isAnswered: end == .answered, at: world.now) {
             complain(.unserved, "call \(call.number) to \(call.child) \(fault)")

@@ -130,6 +130,9 @@ extension HubResident {
             // An idle hub's clock is stale.
             for hub in hubs { hub.now = max(hub.now, now) }
             world.request(number, of: hubs)
+        case .step(let step):
+            for hub in hubs { hub.now = max(hub.now, now) }
+            hubs.first?.play(step)
         }
     }
 

@@ -62,9 +62,10 @@ struct StopBook {
             let (call, before) = world.calls.step(to: state)
             world.note(call: call, hub, "to \(child) is saved as state \(state)")
             if call >= 0, effects.updateValue(state, forKey: call) != nil, world.losesNothing,
-                world.once.debts[call] != nil || !Self.victims.contains(child), !world.once.forkedTimers.contains(call)
+                world.once.debts[call] != nil || !Self.victims.contains(child)
             {
-                hub.complain(.twice, "call \(call) to \(child) takes effect again after a stop")
+                let bug = world.once.revived[call]
+                hub.complain(.twice, "call \(call) to \(child) takes effect again after a stop", knownAs: bug)
             }
             state = before
         }
@@ -76,23 +77,29 @@ struct StopBook {
             guard let debt = hub.world.once.debts[call], debt.madeAt + 2 * OnceBook.patience <= hub.world.now,
                 let fault = fault(of: call, debt, then: then, in: hub.world)
             else { continue }
-            return hub.complain(.lost, "send \(call) from \(debt.maker) to \(debt.receiver) \(fault)")
+            // Without a shared store, a tombstone may meet a second instance, which then skips its saves.
+            let isAnsweredUnsaved =
+                effects[call] == nil && confirmed.contains(call) && hub.world.calls.wasExecuted(call)
+            let unsaved = !saved.contains(debt.increment) ? debt.maker : isAnsweredUnsaved ? debt.receiver : nil
+            let bug = unsaved.flatMap { Self.bug(skippingSaveOf: $0, in: hub.world) }
+            hub.complain(.lost, "send \(call) from \(debt.maker) to \(debt.receiver) \(fault)", knownAs: bug)
         }
+    }
+
+    static func bug(skippingSaveOf child: ChildID, in world: HubWorld) -> KnownBug? {
+        world.plan.conditions.hubs.store != .shared && victims.contains(child) ? .stopSkipsSave : nil
     }
 
     /// - Returns: what has yet to happen to a send, or should not have happened.
     func fault(of call: Int, _ debt: OnceBook.Debt, then: Int?, in world: HubWorld) -> String? {
-        // Without a shared store, a tombstone may meet a second instance, and make its saves needless.
-        let unsaved = world.plan.conditions.hubs.store == .shared ? [] : Self.victims
         guard saved.contains(debt.increment) else {
-            return effects[call] == nil || unsaved.contains(debt.maker) ? nil : "was executed, and never saved"
+            return effects[call] == nil ? nil : "was executed, and never saved"
         }
         if deadLetters[call] == .notExecuted, effects[call] != nil { return "was executed, and is said not to be" }
         if let then, effects[then] == nil, !world.isMortal(debt.maker) { return "never calls back" }
         // Its receiver has refused it, and the call-back has said so.
         if world.idleCalls[call] != nil { return nil }
-        let isErased = unsaved.contains(debt.receiver) && confirmed.contains(call) && world.calls.wasExecuted(call)
         let isReported = deadLetters[call] != nil || (debt.isGivenUp && then.map(world.calls.wasExecuted) == true)
-        return effects[call] != nil || isErased || isReported ? nil : "was saved, and neither delivered nor reported"
+        return effects[call] != nil || isReported ? nil : "was saved, and neither delivered nor reported"
     }
 }

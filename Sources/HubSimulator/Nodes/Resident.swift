@@ -40,6 +40,7 @@ package enum HubOrder {
     case leave
     /// Issue the plan's request with this index.
     case request(Int)
+    case step(UserStep)
 }
 
 package enum ResidentOrder {

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// A scenario that may also say how processes keep their states, and what each user does with them.
+package struct Script: Sendable {
+    package var plan: Plan
+    /// In the order of their times.
+    package private(set) var steps: [UserStep] = []
+    /// Whether it has only statements that ``Plan/scenario`` can write.
+    package let isPlain: Bool
+
+    private typealias Reason = ScenarioReader.Reason
+    private static let settings: [Substring] = ["setup", "idle", "leases", "rows"]
+    private static let mostSteps = 100_000
+
+    package init(_ text: String) throws(Scenario.Fault) {
+        let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+        let words = lines.map { $0.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace) }
+        plan = try Scenario.plan(of: zip(lines, words).map { Self.isOwn($1) ? "" : $0 }.joined(separator: "\n"))
+        isPlain = !words.contains(where: Self.isOwn)
+        for index in lines.indices where Self.isOwn(words[index]) {
+            do throws(Reason) {
+                if words[index][0] == "at" { try readStep(words[index]) } else { try readSetting(words[index]) }
+            } catch {
+                throw Scenario.Fault(line: index + 1, text: String(lines[index]), reason: error.text)
+            }
+        }
+        steps.sort { $0.time < $1.time }
+    }
+
+    private static func isOwn(_ words: [Substring]) -> Bool {
+        if words.count == 2 { return settings.contains(words[0]) }
+        return words.count > 2 && words[0] == "at" && UserStep.Verb(rawValue: String(words[2])) != nil
+    }
+
+    private mutating func readSetting(_ words: [Substring]) throws(Reason) {
+        switch words[0] {
+        case "setup": try setUp(words[1])
+        case "idle": plan.conditions.hubs.idle = .nanoseconds(try Self.span(words[1]))
+        case "leases": plan.conditions.hubs.leaseTime = .nanoseconds(try Self.span(words[1]))
+        default:
+            guard let rows = UInt8(words[1]), rows > 1 else { throw Reason(text: "\(words[1]) is not 2 to 255") }
+            plan.conditions.hubs.limits.registry.messageRows = Int(rows)
+            plan.conditions.hubs.limits.registry.windowRows = Int(rows)
+            plan.conditions.hubs.limits.registry.logRows = Int(rows)
+        }
+    }
+
+    private mutating func setUp(_ name: Substring) throws(Reason) {
+        var hubs = plan.conditions.hubs
+        switch name {
+        case "entities":
+            hubs.store = .shared
+            hubs.setup.storeReadsInWrites = true
+            hubs.hasEntities = true
+            hubs.idle = hubs.idle ?? Limits.entityIdle
+        case "directories":
+            hubs.store = .local
+            hubs.merges = true
+        case "replicas": hubs.copies = 2
+        default: throw Reason(text: "no such setup")
+        }
+        hubs.hubs = 1
+        hubs.hasRecords = true
+        hubs.hasStops = true
+        hubs.hasActivities = true
+        hubs.setup.partition = .majority(initialSize: plan.nodes)
+        plan.profile = hubs.hasEntities ? .recommended : .stops
+        plan.conditions.hubs = hubs
+        plan.conditions.jitter = min(plan.conditions.jitter, plan.conditions.delay)
+        plan.conditions.seeds = .all
+        plan.conditions.callers = 1
+    }
+
+    /// `at 5s: move c1,c2 on a to b every 1s for 10s`.
+    private mutating func readStep(_ words: [Substring]) throws(Reason) {
+        guard plan.conditions.hubs.hasStops else { throw Reason(text: "a setup must come first") }
+        guard let verb = UserStep.Verb(rawValue: String(words[2])), words.count.isMultiple(of: 2) else {
+            throw Reason(text: "a word is missing")
+        }
+        let request = try Self.request("at \(words[1]) end \(words.dropFirst(3).prefix(3).joined(separator: " "))")
+        var step = UserStep(time: request.time, seat: request.seat, verb: verb, children: request.children)
+        var interval = Time.seconds(1)
+        var end = request.time + 1
+        for index in stride(from: 6, to: words.count, by: 2) {
+            switch words[index] {
+            case "to": step.target = String(words[index + 1])
+            case "every": interval = try Self.span(words[index + 1])
+            case "for": end = request.time + (try Self.span(words[index + 1]))
+            default: throw Reason(text: "\(words[index]) is nothing to ask for")
+            }
+        }
+        guard step.target.isEmpty != [.send, .move].contains(verb) else {
+            throw Reason(text: "send and move need a target, and no other step has one")
+        }
+        guard step.seat < plan.seats, verb != .move || Seats.seat(step.target[...]) ?? .max < plan.seats else {
+            throw Reason(text: "no such node")
+        }
+        guard end <= plan.duration else { throw Reason(text: "that is after the scenario's end") }
+        while step.time < end {
+            guard steps.count < Self.mostSteps else { throw Reason(text: "too much for one scenario") }
+            steps.append(step)
+            step.time += interval
+        }
+    }
+
+    /// A step names its time, children and node as a request does.
+    private static func request(_ line: String) throws(Reason) -> Request {
+        var reader = ScenarioReader()
+        try reader.read(line.split(separator: " "))
+        return reader.finished.requests[0]
+    }
+
+    private static func span(_ word: Substring) throws(Reason) -> Time {
+        let span = try request("at \(word): end x on a").time
+        guard span >= .milliseconds(1) else { throw Reason(text: "\(word) is less than 1ms") }
+        return span
+    }
+}

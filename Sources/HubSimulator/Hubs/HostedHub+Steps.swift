@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+// Plays the users of a scenario, and the methods that they call.
+
+extension HostedHub {
+    func play(_ step: UserStep) {
+        if isLeaving { return }
+        for child in step.children.map({ ChildID($0) }) {
+            switch step.verb {
+            case .follow: follow(child)
+            case .stop: requestStop(of: child)
+            case .move: move(child, to: NodeName(step.target), deadline: Limits.operationDeadline)
+            case .call, .schedule, .send, .perform:
+                let number = world.calls.begin(child, of: self)
+                world.scriptedCalls[number] = step
+                call(child, number, within: Limits.callDeadline, mayStart: true)
+            }
+        }
+    }
+
+    func runScriptedMethod(of call: Int, in number: UInt64) {
+        guard let step = world.scriptedCalls[call], let child = instances[number]?.id.child else { return }
+        switch step.verb {
+        case .schedule: owe(child, in: number)
+        case .send: makeSends(from: number, to: ChildID(step.target))
+        case .perform: addActivity(in: number)
+        case .call, .follow, .stop, .move: break
+        }
+    }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What a scenario's user does on a node. A world with such steps has no random callers.
+package struct UserStep: Hashable, Sendable {
+    enum Verb: String { case call, schedule, send, perform, follow, stop, move }
+
+    var time: Time
+    let seat: Int
+    let verb: Verb
+    let children: [String]
+    /// The receiver of a send, or the node to move to.
+    var target = ""
+}
