@@ -35,7 +35,7 @@ package enum Wire {
 
     package enum Outcome: String, Codable, Sendable { case notExecuted, unknown, executed }
 
-    package struct Fault: Codable, Sendable {
+    package struct Fault: Codable, Equatable, Sendable {
         package var code: String
         package var outcome: Outcome
         /// Whether a repeat may fare better.
@@ -131,7 +131,8 @@ package enum Wire {
 
     /// Percent-encodes the bytes that are not `plain`, which must include the percent sign.
     package static func escape(_ text: String, keeping plain: (UInt8) -> Bool) -> String {
-        text.utf8.map { plain($0) ? String(Unicode.Scalar($0)) : ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }
+        if text.utf8.allSatisfy(plain) { return text }
+        return text.utf8.map { plain($0) ? String(Unicode.Scalar($0)) : ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }
             .joined()
     }
 

@@ -79,12 +79,18 @@ struct GatewayFault: Error {
         }
     }
 
-    var response: Response {
+    /// An overloaded node sends it many times.
+    private static let overloadedJSON = overloaded.json
+
+    private var json: Data {
         var fields: [String: any Encodable] = ["code": wire.code, "outcome": wire.outcome, "retry": wire.retry]
-        let plain = try? JSONObject(["error": JSONObject(fields)]).encoded()
+        let plain = (try? JSONObject(["error": JSONObject(fields)]).encoded()) ?? Data()
         fields["value"] = value
-        let json = value == nil ? plain : (try? JSONObject(["error": JSONObject(fields)]).encoded()) ?? plain
-        var response = Response(status, json: json ?? Data())
+        return value == nil ? plain : (try? JSONObject(["error": JSONObject(fields)]).encoded()) ?? plain
+    }
+
+    var response: Response {
+        var response = Response(status, json: wire == Self.overloaded.wire ? Self.overloadedJSON : json)
         if status == .tooManyRequests || wire.code == Self.overloaded.wire.code { response.headers[.retryAfter] = "1" }
         if status == .unauthorized { response.headers[.wwwAuthenticate] = "Bearer" }
         return response

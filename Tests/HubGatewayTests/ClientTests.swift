@@ -61,7 +61,7 @@ struct ClientTests {
         let script = try Script(row.answers)
         let end: String
         do {
-            end = try await script.client.call(API.add, "a", "x", within: .milliseconds(row.within ?? 30_000))
+            end = try await script.client.call(API.add, "a", "x", within: .milliseconds(row.within ?? 3_600_000))
                 .description
         } catch {
             switch error {

@@ -64,6 +64,7 @@ package struct AdmissionMachine: Sendable {
             return .refused(.store)
         }
         if waitingCount == 0, pacer.admits(at: now) { return .passes }
+        if demand.isRequest { pacer.requestWaits(at: now) }
         guard hasRoom(for: demand, in: queue, at: now) else { return .refused(.processor) }
         lastNumber += 1
         waitingCount += 1

@@ -55,7 +55,8 @@ package struct Backlog: Hashable, Sendable {
 
     /// The longest sample is left out. It may be one slow method, a move or a failover, which says nothing of the rest.
     private var measuredPace: Duration? {
-        guard samples.count >= Limits.paceSamples.lowerBound else { return nil }
+        let covered = samples.reduce(Duration.zero) { $0 + $1.time }
+        guard samples.count >= Limits.paceSamples.lowerBound || covered >= Limits.paceTime else { return nil }
         let counted = samples.sorted { $0.time < $1.time }.dropLast()
         let served = counted.reduce(0) { $0 + $1.served }
         guard served >= Limits.paceItems || samples.count == Limits.paceSamples.upperBound else { return nil }

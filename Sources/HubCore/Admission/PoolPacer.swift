@@ -21,8 +21,13 @@ struct PoolPacer: Sendable {
     /// The wait that the rest of the program causes. Admitting less would not shorten it, and only starve the calls.
     private var foreignWait = Duration.zero
 
+    /// Until when it keeps the pool quick enough for an HTTP server.
+    private var requestsUntil: Instant?
+
     /// How long a round may take.
-    var limit: Duration { Limits.poolWait + foreignWait * 2 }
+    var limit: Duration { (requestsUntil == nil ? Limits.poolWait : Limits.poolWaitBesideRequests) + foreignWait * 2 }
+
+    mutating func requestWaits(at now: Instant) { requestsUntil = now.advanced(by: Limits.overloadMemory) }
 
     /// Takes a place in this round, if there is one.
     mutating func admits(at now: Instant) -> Bool {
@@ -41,6 +46,7 @@ struct PoolPacer: Sendable {
         guard let (began, _, ahead) = round.take() else { return }
         let wait = max(began.duration(to: now), .microseconds(1))
         let before = allowance
+        if requestsUntil ?? now < now { requestsUntil = nil }
         // It fades, so that a mistake about it does not last.
         if foreignWait > .zero { foreignWait = min(wait, foreignWait * 31 / 32) }
         let most = min(allowance * 2, hasWaiting ? Limits.roundAdmissions.most : Limits.roundAdmissions.usual)

@@ -59,7 +59,10 @@ package struct WaitingRoom: Sendable {
         let longest = isStorm ? now.advanced(by: .zero - Limits.roomWait.storm) : usual
         let givenUp = now.advanced(by: .zero - Limits.commandLife)
         waiting.removeAll {
-            let isRefused = end.dropped.count < surplus || $0.arrival <= ($0.born <= givenUp ? usual : longest)
+            // A client that repeats an older command has its own limit.
+            let isGivenUp =
+                $0.born <= givenUp && ($0.arrival <= usual || $0.born.duration(to: $0.arrival) < Limits.commandLife)
+            let isRefused = end.dropped.count < surplus || isGivenUp || $0.arrival <= longest
             if isRefused { end.dropped.append($0.number) }
             return isRefused
         }

@@ -48,6 +48,8 @@ extension Limits {
     /// The shortest sample of a queue's pace, and how many are needed and kept.
     package static let paceSample: Duration = .milliseconds(100)
     package static let paceSamples = 4...10
+    /// Fewer samples are enough once they cover this time.
+    package static let paceTime: Duration = .milliseconds(400)
     /// Fewer items say nothing about a pace.
     package static let paceItems = 16
     /// A shorter mailbox is not measured.
@@ -57,6 +59,9 @@ extension Limits {
 
     /// How long admitted work should keep other tasks waiting.
     package static let poolWait: Duration = .milliseconds(25)
+    /// The same while requests of apps wait. An HTTP server accepts only a few connections each time that its task runs,
+    /// and the others would grow old where nothing can refuse them.
+    package static let poolWaitBesideRequests: Duration = .milliseconds(2)
     /// While nothing waits, a round begins after so many admissions.
     package static let admissionsBeforeRound = 16
     /// The admissions of one round. The usual number holds while nothing waits.

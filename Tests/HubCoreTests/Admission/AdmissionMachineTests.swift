@@ -172,4 +172,25 @@ struct AdmissionMachineTests {
         #expect(Instant.zero.duration(to: now) == (areRepeats ? .seconds(10) : .milliseconds(500)))
         #expect(!room.isOver(at: now) && room.isOver(at: now.advanced(by: .seconds(4))))
     }
+
+    @Test("a waiting room keeps no command beyond the age at which its client gives up")
+    func givenUp() {
+        var room = WaitingRoom(at: .zero)
+        for number in 0..<3 as Range<UInt64> {
+            _ = room.enter(number, age: Limits.commandLife - Limits.roomTick, at: .zero)
+        }
+        _ = room.enter(3, age: Limits.commandLife * 2, at: .zero)
+        let end = room.tick(at: Instant.zero.advanced(by: Limits.roomTick))
+        #expect(end.passed == [2] && end.dropped == [0, 1])
+    }
+
+    @Test("a slow queue knows its pace after two long samples")
+    func earlyPace() {
+        var backlog = Backlog()
+        for step in 0..<3 {
+            backlog.observe(
+                isEmpty: false, served: UInt64(step * 100), at: Instant.zero.advanced(by: .milliseconds(step * 300)))
+        }
+        #expect(backlog.pace == .milliseconds(3))
+    }
 }
