@@ -35,6 +35,8 @@ package struct QuorumWatch: Equatable, Sendable {
     private var size: Int
     /// The size before the leaves that came while members were missing, or zero. Joins undo such leaves.
     private var fullSize = 0
+    /// Those of them that shrink the cluster only once the silent members are back.
+    private var deferredLeaves = 0
     /// What the votes in the store say, if they decide.
     private var verdict: Bool?
     /// Graceful leaves since the last reset. The node with the higher count has the more recent size.
@@ -87,15 +89,22 @@ package struct QuorumWatch: Equatable, Sendable {
             }
         }
         present = view.members.map { Present(name: $0.name, incarnation: $0.incarnation) }
+        let returned = missing.count { view.contains($0.name) }
         missing.removeAll { view.contains($0.name) }
         missing.removeFirst(max(0, missing.count - Limits.lostMembers))
         recentLeaves.removeAll { $0.until <= now }
         var isOutnumbered = false
         if left > 0, hasQuorum || majority == nil { isOutnumbered = !shrink(by: left, of: before, lost: lost, at: now) }
         loseWitnesses(silent)
-        if present.count > before - left - lost { size = max(size, min(fullSize, 2 * present.count - 1)) }
+        let joined = present.count - (before - left - lost)
+        if joined > 0 { size = max(size, min(fullSize, 2 * present.count - 1)) }
+        deferredLeaves = max(0, deferredLeaves - (joined - returned))
+        if missing.isEmpty, deferredLeaves > 0 {
+            size = min(size, fullSize - deferredLeaves)
+            leaves += deferredLeaves
+        }
         size = max(size, present.count, 1)
-        if missing.isEmpty || present.count >= fullSize { fullSize = 0 }
+        if missing.isEmpty || present.count >= fullSize { (fullSize, deferredLeaves) = (0, 0) }
         if lost > 0 || !hasQuorum || isOutnumbered || verdict != nil { judge(in: view, strategy, at: now) }
         return silent > 0
     }
@@ -111,6 +120,7 @@ package struct QuorumWatch: Equatable, Sendable {
         let remaining = present.count + lost
         if majority != nil, before < size { fullSize = max(fullSize, size) }
         let mayBeSplit = fullSize > 0 && missesSilent
+        if mayBeSplit { deferredLeaves += left }
         if mayBeSplit, remaining * 2 < counted(fullSize) {
             size = max(size, fullSize)
             return false
@@ -191,7 +201,7 @@ extension QuorumWatch {
             size = max(size, news.size)
         }
         size = max(1, present.count, min(size, Limits.clusterSize))
-        if news.reset > reset { (missing, recentLeaves, fullSize) = ([], [], 0) }
+        if news.reset > reset { forgetHistory() }
         reset = news.reset
         hasBegun = hasBegun || news.hasBegun
         for loss in news.lost.prefix(Limits.lostMembers) where missing.count < Limits.lostMembers {
@@ -204,14 +214,20 @@ extension QuorumWatch {
         judge(in: view, strategy, at: now)
     }
 
+    private mutating func forgetHistory() {
+        missing = []
+        recentLeaves = []
+        fullSize = 0
+        deferredLeaves = 0
+    }
+
     /// Sets the size to the current member count and clears the missing members, on an operator's request.
     package mutating func resetSize(
         under stamp: Stamp, in view: MemberView, _ strategy: any PartitionStrategy, at now: Instant
     ) {
         guard isNeeded else { return }
-        (reset, size, leaves, missing, hasBegun) = (stamp, max(1, present.count), 0, [], true)
-        recentLeaves = []
-        fullSize = 0
+        (reset, size, leaves, hasBegun) = (stamp, max(1, present.count), 0, true)
+        forgetHistory()
         judge(in: view, strategy, at: now)
     }
 }

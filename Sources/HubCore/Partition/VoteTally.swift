@@ -40,7 +40,7 @@ struct VoteTally: Equatable, Sendable {
     private var introductions: [NodeName: Introduction] = [:]
     /// The runs that have left gracefully, and when.
     private var left: [UInt64: Instant] = [:]
-    /// The members that were lost after the last read. They may have votes that it lacks.
+    /// The members that were lost lately, or after the last read.
     private var lost: [NodeName: Instant] = [:]
 
     init(run: UInt64, distance: Double) {
@@ -56,7 +56,11 @@ struct VoteTally: Equatable, Sendable {
         vote.run == run || members[vote.node] == vote.incarnation || introductions[vote.node]?.run == vote.run
     }
 
-    var hasLostMembers: Bool { !lost.isEmpty }
+    /// Whether a member that may have a vote was lost after the last read.
+    var hasLostMembers: Bool { lost.values.contains { time in readAt.map { time > $0 } ?? true } }
+
+    /// Whether the lost members were a majority, which acknowledges starts and stops without the others.
+    var hasLostMost: Bool { lost.count > members.count + 1 }
 
     var unintroduced: [NodeName] { members.filter { introductions[$0]?.incarnation != $1 }.keys.sorted() }
 
@@ -117,7 +121,7 @@ struct VoteTally: Equatable, Sendable {
             watched[vote.run] = new
         }
         watched = watched.filter { $1.isListed || $1.changedAt.duration(to: now) < expiry }
-        lost = lost.filter { $1 > began }
+        lost = lost.filter { $1.advanced(by: Limits.silenceNoticed * distance) > began }
         noteUnseen(at: now)
     }
 

@@ -43,7 +43,7 @@ package struct VoteWatch: Equatable, Sendable {
     private var leaseUntil = Instant(nanoseconds: .min)
     private var nextRound = Instant(nanoseconds: .min)
     private var lastAsked: NodeName = ""
-    /// Since when a suspended side has had the majority.
+    /// Since when the votes have let its side serve. It may still have to wait.
     private var gainedAt: Instant?
     /// When a member that serves was asked, and when this node last had reason not to serve.
     private var vouchedAt: Instant?
@@ -102,6 +102,8 @@ package struct VoteWatch: Equatable, Sendable {
             nextVisit = now
             nextRound = now
             vouchedAt = nil
+            // Members that are lost one by one may never suspend this node.
+            if serves, tally.hasLostMost { nextRecall = now }
         }
         proceed(at: now)
     }
@@ -153,7 +155,7 @@ package struct VoteWatch: Equatable, Sendable {
             failed()
         case (.recalled(let isRead), _):
             if let began = recallBegan.take(), isRead { recalledAt = began }
-            nextRecall = isRead ? nil : now.advanced(by: renewal)
+            if !isRead { nextRecall = now.advanced(by: renewal) }
         case (.written, _), (.listed, _): break
         }
         proceed(at: now)
@@ -164,7 +166,8 @@ package struct VoteWatch: Equatable, Sendable {
         if decides {
             judge(at: now)
             if serves || undecidedUntil ?? now <= now { undecidedUntil = nil }
-            if recallBegan == nil, nextRecall ?? .distantFuture <= now {
+            if gainedAt != nil, recallBegan == nil, nextRecall ?? .distantFuture <= now {
+                nextRecall = nil
                 recallBegan = now
                 actions.append(.note(.recall))
             }
@@ -267,7 +270,7 @@ package struct VoteWatch: Equatable, Sendable {
         guard isVouchedFor || !mayOverlap else { return }
         if wasReplaced || !missed.values.allSatisfy(tally.isSeen) {
             if recalledAt < since {
-                nextRecall = nextRecall ?? now
+                if recallBegan == nil { nextRecall = nextRecall ?? now }
                 // A newcomer has nothing outdated, and a node without the store must rely on its side.
                 guard isVouchedFor, isUndecided || hasFailed else { return }
             }

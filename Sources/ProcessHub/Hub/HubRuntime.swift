@@ -162,7 +162,7 @@ final class HubRuntime: NodeComponent {
 
 extension HubRuntime {
     var storage: HubStorage? { handler.storage }
-    var isStoreSilent: Bool { storage?.reader.isSilent == true }
+    var isStoreSilent: Bool { storage?.reader.isSilent == true || handler.votes?.fault != nil }
     var durability: Durability { handler.durability }
     var claimant: Claimant? { handler.claimant }
 

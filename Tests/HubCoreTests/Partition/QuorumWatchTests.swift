@@ -197,7 +197,7 @@ struct QuorumWatchTests {
         for side in [one, other] { side.sees("abcde") }
         #expect(!one.sees("a") && other.sees("bcde"))
         for name in ["e", "d", "c"] as [NodeName] { other.went(name, .left) }
-        #expect(other.sees("b"))
+        #expect(!other.sees("b"), "those that left could make a majority with a")
         #expect(!one.sees("ab") && other.sees("ab"))
         one.watch.hear(other.watch.news(at: other.now), in: one.view, one.strategy, at: one.now)
         other.watch.hear(one.watch.news(at: one.now), in: other.view, other.strategy, at: other.now)

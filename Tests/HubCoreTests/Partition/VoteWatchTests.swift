@@ -33,7 +33,7 @@ private final class Voters {
         random = SeededGenerator(seed: seed)
         for name in names {
             start(String(name), decides: decides)
-            run(seconds: 1)
+            run(seconds: 2)
         }
     }
 
@@ -129,6 +129,18 @@ struct VoteWatchTests {
         voters.end(String(names.dropLast()), .silent)
         #expect(voters.run(seconds: 8) == ["", String(names.suffix(1))])
         #expect(voters.nodes[0].recalls == 1 && voters.store.count == 1)
+    }
+
+    @Test("a node that loses a majority one by one is never suspended, and still reads what that had started")
+    func oneByOne() {
+        let voters = Voters("abc")
+        voters.setStore(false, on: "bc")
+        voters.run(seconds: 8)
+        for name in ["b", "c"] {
+            voters.end(name, .silent)
+            #expect(voters.run(seconds: 1).allSatisfy { $0.contains("a") })
+        }
+        #expect(voters.nodes[0].recalls == 1)
     }
 
     @Test("neither a replaced node nor one that keeps crashing costs the others their quorum")
