@@ -10,6 +10,7 @@
 #                                            FIRST; BUGS is an optional comma-separated filter
 #   dev/long/simulate.sh same [SEEDS]        the same seeds give the same traces: twice, with deterministic hashing, and in
 #                                            a debug build
+#   dev/long/simulate.sh build               builds the simulator, and prints its path
 #   dev/long/simulate.sh traffic             what membership sends in a quiet cluster of 50, 200 and 1000 nodes
 set -euo pipefail
 export PHUB_FULL=1
@@ -87,6 +88,7 @@ simulator() { # configuration
 profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities)
 
 case "${1:-}" in
+build) simulator release ;;
 regressions)
     release=$(simulator release)
     # A run that passes prints only the known bugs that it has met.
@@ -94,7 +96,7 @@ regressions)
         echo --known-bugs Simulation/KnownBugs
         sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt
         printf -- '--scenario %s\n' Simulation/Scenarios/*.txt
-        printf -- '--seeds 4 --start-seed 1 --nodes 3 --seconds 6 --profile %s\n' "${profiles[@]}" recommended activities overload
+        printf -- '--seeds 4 --start-seed 1 --nodes 3 --seconds 6 --profile %s\n' "${profiles[@]}" recommended majority activities overload
     } |
         xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
             sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }
@@ -129,7 +131,7 @@ traffic)
         echo "== $profile"
         "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-9 --profile "$profile"
     done
-    for profile in recommended activities overload; do
+    for profile in recommended majority activities overload; do
         echo "== $profile"
         "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-5 --profile "$profile"
     done
