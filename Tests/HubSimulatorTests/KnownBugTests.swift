@@ -43,7 +43,8 @@ struct KnownBugTests {
         let names: [Substring] = [
             "unsaved call", "divergence", "no copy", "few nodes", "forks", "stop", "erased keys", "rollback", "overlap",
             "failed start", "old result", "kept child", "forgotten stop", "wrong clock", "close epochs", "queued move",
-            "flapping", "detection", "no quorum", "no authority", "reset", "slow caller", "ended call", "expiry",
+            "flapping", "detection", "no quorum", "no authority", "reset", "stranger", "slow caller", "ended call",
+            "expiry",
             "leave in a fault",
         ]
         let promises = try SimulationFiles.text(of: "../PROMISES.md").split(separator: "\n\n")

@@ -50,7 +50,7 @@ package struct Script: Sendable {
     private mutating func setUp(_ name: Substring) throws(Reason) {
         var hubs = plan.conditions.hubs
         switch name {
-        case "entities":
+        case "entities", "votes":
             hubs.store = .shared
             hubs.setup.storeReadsInWrites = true
             hubs.hasEntities = true
@@ -65,7 +65,7 @@ package struct Script: Sendable {
         hubs.hasRecords = true
         hubs.hasStops = true
         hubs.hasActivities = true
-        hubs.setup.partition = .majority(initialSize: plan.nodes)
+        hubs.setup.partition = name == "votes" ? SharedStoreQuorum() : MajorityQuorum(initialSize: plan.nodes)
         plan.profile = hubs.hasEntities ? .recommended : .stops
         plan.conditions.hubs = hubs
         plan.conditions.jitter = min(plan.conditions.jitter, plan.conditions.delay)

@@ -91,6 +91,8 @@ extension Judge {
             fail(.bounds, seat, "\(view.members.count) members (S16)", at: now)
         }
         checkStanding(view.standing, node, at: now)
+        // A node that knows all others to be gone has nobody to ask.
+        if view.members.count == 1 { witnesses[seat].mustDoubt = false }
         let change = ViewChange(from: witnesses[seat].view?.members ?? [], to: view.members)
         for incarnation in change.gone { witnesses[seat].retired.insert(incarnation) }
         checkMembers(of: view, change, node, at: now)

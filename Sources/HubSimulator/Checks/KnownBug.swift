@@ -16,6 +16,9 @@ package enum KnownBug: String, CaseIterable, Sendable {
     case movesStarveCall = "moves-starve-call"
     case timerBacklog = "timer-backlog"
     case staleLookup = "stale-lookup"
+    case startMissesSleep = "start-misses-sleep"
+    case restartsDelayHeir = "restarts-delay-heir"
+    case unsavedStateSetAside = "unsaved-state-set-aside"
 
     /// Words of the violation that ends its scenario, if no checker can tell that violation from a new bug.
     var symptom: String? {
@@ -26,6 +29,9 @@ package enum KnownBug: String, CaseIterable, Sendable {
         case .movesStarveCall: "passes its deadline, and processes only moved"
         case .timerBacklog: "is owed and was never executed"
         case .staleLookup: "readers find"
+        case .startMissesSleep: "after the last fault"
+        case .restartsDelayHeir: "without any fault"
+        case .unsavedStateSetAside: "is set aside"
         default: nil
         }
     }

@@ -43,7 +43,8 @@ extension HostedHub {
     func withdrawVote() { if let own = voter.own, !isStoreAway { store.votes[own.run] = nil } }
 
     private func visitVotes(orElse failure: VoteEvent, _ statement: @escaping (HostedHub) -> VoteEvent) {
-        let isSlow = world.now < world.liveness?.faultsEnd ?? 0 && voter.chance.below(12) == 0
+        // No node steps aside while the database is slow for the others.
+        let isSlow = world.liveness?.excusesSlowStore(at: world.now) == true && voter.chance.below(12) == 0
         var time = voter.chance.within(20_000...(.milliseconds(isSlow ? 1_900 : 4)))
         var effect = voter.chance.within(0...time)
         if isStoreAway {

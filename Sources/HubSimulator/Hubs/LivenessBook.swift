@@ -80,6 +80,8 @@ struct LivenessBook {
         if let since = leaving.removeValue(forKey: seat), since < calmFrom, faultsEnd > 0 { extend(to: now) }
     }
 
+    func excusesSlowStore(at now: Time) -> Bool { now < faultsEnd && now >= ownOutageEnd }
+
     private mutating func extend(to end: Time) {
         faultsEnd = max(faultsEnd, min(end, .seconds(86_400)))
         calmFrom = max(calmFrom, faultsEnd + Self.recovery)

@@ -23,6 +23,24 @@ struct RecordCampaignTests {
         #expect(campaign.calls > 100)
     }
 
+    private final class OtherStrategy: Meddler {
+        let partition: any PartitionStrategy
+
+        init(partition: any PartitionStrategy) { self.partition = partition }
+
+        func change(_ settings: inout HubSettings) { settings.partition = partition }
+    }
+
+    @Test(
+        "the checks of sharedStore notice two sides that serve, and a survivor that does not", .needs(.fullRun),
+        arguments: [true, false])
+    func service(isSplit: Bool) throws {
+        let fault = isSplit ? "cut a| for 17s" : "crash a for 17s"
+        let plan = try Scenario.plan(of: "seed 1\nnodes 2\nconditions recommended\nseconds 21\nat 3s: \(fault)\n")
+        let meddler = OtherStrategy(partition: isSplit ? Divergence() : MajorityQuorum())
+        #expect(Simulation.run(plan, meddler: meddler).violation?.rule == .quorum)
+    }
+
     @Test("in the recommended setup, a deploy fails no call, and entities are back soon after an outage")
     func recommended() throws {
         let outage = "seed 2\nnodes 3\nconditions recommended\nseconds 8\nat 5s: dbfail all for 1s\n"
