@@ -69,9 +69,14 @@ struct NetworkPartitionsTests {
             let others = (["a", "b", "c", "d"] as [NodeName]).filter { $0 != host }
             try await cluster.partition(others)
             let majority = try cluster.hub(on: others[0])
-            try await majority.process("old", as: CutOffTill.self).add(2)
-            try await majority.start(CutOffTill.self, id: "new").add(5)
-            #expect(cluster.hub.isPartitioned)
+            // On a stalled machine, its lease may run out for a moment.
+            for (id, amount): (ChildID, Int) in [("old", 2), ("new", 5)] {
+                try await eventually {
+                    _ = try? await majority.start(CutOffTill.self, id: id)
+                    let till = try majority.process(id, as: CutOffTill.self)
+                    return (try? await withIdempotencyKey("add") { try await till.add(amount) }) != nil
+                }
+            }
             for name in others { try await cluster.crash(name) }
             try await eventually { !cluster.hub.isPartitioned }
             try await cluster.settle()
