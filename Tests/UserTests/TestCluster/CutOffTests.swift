@@ -83,6 +83,45 @@ struct CutOffTests {
         }
     }
 
+    @Test("a node that was cut off outlives the others, and has all that they had acknowledged")
+    func survivor() async throws {
+        try await withTestCluster(nodes: 4, store: .shared) {
+            $0.processes = [CutOffTill.self]
+            NetworkPartitionsGuide.configure(&$0)
+        } body: { cluster in
+            let old = try await cluster.hub.start(CutOffTill.self, id: "old")
+            try await old.add(1)
+            let host = try cluster.host(of: "old")
+            let others = (["a", "b", "c", "d"] as [NodeName]).filter { $0 != host }
+            try await cluster.partition(others)
+            let majority = try cluster.hub(on: others[0])
+            // On a stalled machine, its lease may run out for a moment.
+            for (id, amount): (ChildID, Int) in [("old", 2), ("new", 5)] {
+                try await eventually {
+                    _ = try? await majority.start(CutOffTill.self, id: id)
+                    let till = try majority.process(id, as: CutOffTill.self)
+                    return (try? await withIdempotencyKey("add") { try await till.add(amount) }) != nil
+                }
+            }
+            for name in others { try await cluster.crash(name) }
+            try await eventually { !cluster.hub.isPartitioned }
+            try await cluster.settle()
+            #expect(try await old.total() == 3)
+            #expect(try await cluster.hub.process("new", as: CutOffTill.self).total() == 5)
+        }
+    }
+
+    @Test("only a shared store can decide", arguments: [TestStore.none, .perNode])
+    func noSharedStore(store: TestStore) async {
+        let error = await hubError {
+            try await withTestCluster(nodes: 1, store: store) {
+                NetworkPartitionsGuide.configure(&$0)
+            } body: { _ in
+            }
+        }
+        #expect(error?.code == .invalidConfiguration && error?.message.contains("all nodes share") == true)
+    }
+
     @Test("a start does not overtake a stop that was not awaited")
     func order() async throws {
         try await withTestCluster(nodes: 3, store: .shared) {
