@@ -31,8 +31,6 @@ struct SimulateCommand: ParsableCommand {
     var profile: Profile?
     @Option(help: "Run a scenario file.")
     var scenario: String?
-    @Option(help: "Check that each known bug still fails its scenario in this folder.")
-    var knownBugs: String?
     @Option(help: "How many seeds of a campaign run at once, up to the number of cores.")
     var jobs = CampaignRunner.cores
     @Flag(help: "Print every event and every effect.")
@@ -69,7 +67,6 @@ struct SimulateCommand: ParsableCommand {
     func run() throws {
         if traffic { return TrafficReport.print() }
         if hubTraffic { return TrafficReport.printHubs() }
-        if let knownBugs { return try checkKnownBugs(in: knownBugs) }
         if let scenario { return try runScenario(at: scenario) }
         var campaign = Campaign(nodes: nodes.range, duration: .seconds(seconds), profile: profile)
         campaign.hasHubs = !withoutHubs
@@ -78,16 +75,6 @@ struct SimulateCommand: ParsableCommand {
         let drawn = campaign.plan(of: seed)
         if plan { return print(drawn.scenario, terminator: "") }
         try runOne(drawn)
-    }
-
-    private func checkKnownBugs(in folder: String) throws {
-        var areAllShown = true
-        for bug in KnownBug.allCases {
-            let (isShown, report) = bug.check(try script(at: "\(folder)/\(bug.rawValue).txt"))
-            print(report)
-            if !isShown { areAllShown = false }
-        }
-        if !areAllShown { throw ExitCode.failure }
     }
 
     private func runScenario(at path: String) throws {
@@ -109,15 +96,7 @@ struct SimulateCommand: ParsableCommand {
         let result = Simulation.run(plan, steps: steps, reporter: trace ? { print($0) } : nil)
         print("trace \(Text.hex(result.traceHash)), \(result.coreEvents) events, \(result.calls) calls")
         if let delays = result.delays { print(delays) }
-        for bug in KnownBug.allCases {
-            if let violation = result.knownBugs[bug] { print("known bug \(bug.rawValue): \(violation)") }
-        }
-        guard let violation = result.violation else {
-            if result.knownBugs.isEmpty { return print("clean") }
-            // Only a random run may pass with a known bug.
-            if scenario == nil { return }
-            throw ExitCode.failure
-        }
+        guard let violation = result.violation else { return print("clean") }
         print(violation)
         if shrink {
             var shrinker = Shrinker(plan, rule: violation.rule)

@@ -25,14 +25,9 @@ struct CampaignReport {
     func print() {
         let rate = UInt64(Double(campaign.coreEvents) / max(seconds, 1e-9))
         let speed = UInt64(Double(campaign.simulated) / 1e9 / max(seconds, 1e-9))
-        let clean = campaign.knownBugs.isEmpty ? "all clean" : "clean but for known bugs"
         Swift.print(
-            "\(campaign.seeds) seeds, \(failures == 0 ? clean : "\(failures) not clean"): \(campaign.coreEvents) events, \(rate) events/s, \(campaign.calls) calls, \(campaign.operations) operations,",
+            "\(campaign.seeds) seeds, \(failures == 0 ? "all clean" : "\(failures) not clean"): \(campaign.coreEvents) events, \(rate) events/s, \(campaign.calls) calls, \(campaign.operations) operations,",
             "\(campaign.simulated / .seconds(1)) simulated seconds, \(speed) times as fast as time")
-        for bug in KnownBug.allCases {
-            guard let (seeds, replay) = campaign.knownBugs[bug] else { continue }
-            Swift.print("known bug \(bug.rawValue) in \(seeds) of \(campaign.seeds) seeds, first: \(replay)")
-        }
         if let delays = campaign.delays { Swift.print(delays) }
     }
 

@@ -16,7 +16,6 @@ struct ScenarioTests {
         #expect(!script.plan.expectations.isEmpty || !script.isPlain)
         guard Thorough.isOn || Self.quick.contains(name) else { return }
         let result = Simulation.run(script.plan, steps: script.steps)
-        #expect(result.knownBugs.isEmpty)
         #expect(result.violation == nil, "\(name): \(result.violation?.description ?? "")")
         await Task.yield()
     }

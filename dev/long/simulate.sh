@@ -91,18 +91,21 @@ case "${1:-}" in
 build) simulator release ;;
 regressions)
     release=$(simulator release)
-    # A run that passes prints only the known bugs that it has met.
+    for bug in Simulation/KnownBugs/*.txt; do
+        [ -e "$bug" ] || continue
+        if report=$("$release" --scenario "$bug") || [[ $report != *"$(sed -n 's/^# fails with: //p' "$bug")"* ]]; then
+            printf '%s is mended, or fails in another way:\n%s\n' "$bug" "$report"
+            exit 1
+        fi
+    done
     {
-        echo --known-bugs Simulation/KnownBugs
         sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt
         printf -- '--scenario %s\n' Simulation/Scenarios/*.txt
         printf -- '--seeds 4 --start-seed 1 --nodes 3 --seconds 6 --profile %s\n' "${profiles[@]}" recommended majority activities overload
     } |
         xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
-            sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }
-                printf "%s\n" "$report" | sed -n "/^known bug/s|^|phub-sim $*: |p"' "$release"
-    echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, the scenarios and the profiles: no new violation"
-    echo "each known bug still fails its scenario"
+            sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }' "$release"
+    echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, the scenarios and the profiles: no violation"
     ;;
 planted)
     export PHUB_PLANTED_SEEDS=${2:-20000} PHUB_PLANTED_FIRST=${3:-1} PHUB_PLANTED_BUGS=${4:-}

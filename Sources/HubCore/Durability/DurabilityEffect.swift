@@ -35,7 +35,8 @@ package enum DurabilityEffect: Sendable {
     /// The instance cannot save, because this higher epoch was promised. Repeated until it ends or is renewed.
     case outranked(InstanceID, by: Epoch)
     /// The instance's state does not cover one that was found, or an operator restores one, so it must restart.
-    case outdated(InstanceID)
+    /// `isErased`: what was found is a stop, and no later state.
+    case outdated(InstanceID, isErased: Bool = false)
     /// Wake a sleeping child, whose stored states fork.
     case wake(ChildID)
 

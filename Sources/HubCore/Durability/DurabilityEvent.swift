@@ -80,7 +80,9 @@ package enum DurabilityEvent: Sendable {
     // MARK: From users; answered by ``DurabilityEffect/finished(_:_:)`` unless noted
 
     /// Is the child asleep? Answered by ``DurabilityEffect/recovered(_:_:)``.
-    case lookupAsked(Ticket, ChildID)
+    ///
+    /// With `orTombstone`, the tombstone of a stopped child is found in place of a state.
+    case lookupAsked(Ticket, ChildID, orTombstone: Bool = false)
     /// Get this node's states to the members that stay. `needsPeers` is `false` if the node leaves.
     case evacuationAsked(Ticket, by: Instant, needsPeers: Bool)
     /// Answered once earlier events have reached the store's queue, and with `awaitsEnded` the last states too.

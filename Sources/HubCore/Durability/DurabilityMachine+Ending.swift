@@ -37,16 +37,16 @@ extension DurabilityMachine {
         var state = state
         state.lineage = flow.branched(copies: 1, era: .zero)
         if flow.differs(state) { state.lineage?.unchangedSince = nil }
+        if settings.store == .shared, flow.policy.isSynchronous, state.lineage?.confirmed == nil {
+            state.lineage?.confirmed = .nothing
+        }
         return state
     }
 
     mutating func ended(_ id: FlowID, _ ending: DurabilityEvent.Ending) {
         guard var flow = flows.removeValue(forKey: id) else { return }
         if let sealing = flow.sealing.take() { effects.append(.labelled(sealing.ticket, nil)) }
-        // A stop discards the state anyway.
-        if !flow.replies.isEmpty {
-            effects.append(.release(id, flow.replies.map(\.ticket), ending == .stopped ? nil : .ended))
-        }
+        if !flow.replies.isEmpty { effects.append(.release(id, flow.replies.map(\.ticket), .ended)) }
         (flow.replies, flow.isEnded) = ([], true)
         // The stop's own tombstone does not cover an epoch that was taken before the stop was known here.
         if ending == .stopped, flow.policy.hasState { erase(flow.child.id, at: flow.epoch.stamp) }

@@ -9,9 +9,9 @@ extension DurabilityMachine {
         open(fence)
     }
 
-    mutating func lookUp(_ child: ChildID, for ticket: Ticket) {
+    mutating func lookUp(_ child: ChildID, orTombstone: Bool, for ticket: Ticket) {
         let activating = Activating(Child(id: child, kind: ""), under: .none)
-        open(Fence(.lookup(ticket), activating, own: nil, at: now))
+        open(Fence(.lookup(ticket, orTombstone: orTombstone), activating, own: nil, at: now))
     }
 
     @discardableResult

@@ -45,7 +45,7 @@ extension DurabilityMachine {
                 return workLater()
             }
             switch fence.purpose {
-            case .lookup(let ticket), .recovery(let ticket):
+            case .lookup(let ticket, _), .recovery(let ticket):
                 close(number)
                 return effects.append(.recovered(ticket, .unreachable(why)))
             case .first(let id): change(id) { $0.failReplies(&$1, .notStored(why)) }
@@ -220,11 +220,14 @@ extension DurabilityMachine {
 extension DurabilityMachine {
     private mutating func decide(_ number: UInt64, _ fence: Fence, silent: [NodeName]) {
         let child = fence.activating.child
-        let choice = StateChoice(among: fence.found, own: fence.own, chosen: fence.chosen?.copy)
-        if case .lookup(let ticket) = fence.purpose {
+        let policy = settings.kinds[child.kind] ?? CopyPolicy()
+        let choice = StateChoice(
+            among: fence.found, own: fence.own, chosen: fence.chosen?.copy,
+            answersFromStore: policy.isSynchronous && settings.store == .shared)
+        if case .lookup(let ticket, let orTombstone) = fence.purpose {
             close(number)
             if choice.winner == nil { vault.dropStrays(of: child.id) }
-            return effects.append(.recovered(ticket, .found(choice.winner)))
+            return effects.append(.recovered(ticket, .found(choice.winner ?? (orTombstone ? choice.stop : nil))))
         }
         let isOwn = choice.losers.isEmpty && fence.chosen == nil && choice.winner?.mark == fence.own?.mark
         let isGuess = silent.count >= wantedCopies(of: child)
@@ -248,13 +251,15 @@ extension DurabilityMachine {
                 // its last fence, it lacks the keys and receipts of that one.
                 let last = flow.fencedEpoch
                 let hasMissedStop = last != .none && fence.found.contains { $0.isErased && $0.epoch > last }
-                guard isOwn, !hasMissedStop else { return machine.outdate(&flow) }
+                guard isOwn, !hasMissedStop else {
+                    flow.isErased = choice.winner == nil
+                    return machine.outdate(&flow)
+                }
                 flow.failed = fence.failed.subtracting([machine.node])
                 machine.serve(&flow, fenced, isRepeated: fence.reach != nil, isGuess: isGuess)
             }
         }
         guard choice.losers.isEmpty else { return resolve(number, choice, fenced) }
-        let policy = settings.kinds[child.kind] ?? CopyPolicy()
         let isUnbroken = policy.isSynchronous && !policy.isConcurrent && !isGuess && fence.chosen == nil
         finish(
             number, isOwn && fence.own != nil ? .keepOwn(fenced) : .run(choice.winner, isUnbroken: isUnbroken, fenced))

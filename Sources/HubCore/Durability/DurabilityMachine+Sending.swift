@@ -393,7 +393,7 @@ extension DurabilityMachine {
             if case .outranked(let epoch) = flow.standing {
                 effects.append(.outranked(flow.instance, by: epoch))
             } else {
-                effects.append(.outdated(flow.instance))
+                effects.append(.outdated(flow.instance, isErased: flow.isErased))
             }
         }
         wake(&flow, at: flow.remindAt)

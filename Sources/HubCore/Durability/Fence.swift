@@ -4,7 +4,7 @@
 struct Fence: Sendable {
     enum Purpose: Hashable, Sendable {
         /// Whether the child is asleep. No promise is asked for.
-        case lookup(Ticket)
+        case lookup(Ticket, orTombstone: Bool)
         /// An instance waits for its state.
         case recovery(Ticket)
         /// An instance runs, and nothing is saved under its epoch until the fence is decided.

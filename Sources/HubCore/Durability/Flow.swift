@@ -75,6 +75,8 @@ struct Flow: Sendable {
     var acknowledged: UInt64
     /// Its last state has a stop mark, which no turn has made.
     var isStopping = false
+    /// It is outdated because its process was stopped elsewhere, and no state is left.
+    var isErased = false
     var isEnded = false
     /// The operator's request that it began with, and whether that has been answered.
     var restoring: Restoring?

@@ -21,7 +21,7 @@ extension Lineage.Mark {
 }
 
 extension Lineage {
-    /// Makes the lineage cover a mark. The least useful mark is forgotten beyond ``Limits/earlierLineages``.
+    /// Makes the lineage cover a mark. The least useful mark is forgotten beyond ``Limits/mostEarlierLineages``.
     mutating func name(_ mark: Mark) {
         let known = earlier.first { $0.lineage == mark.lineage && $0.covers(mark) }
         earlier.removeAll { $0.lineage == mark.lineage }
@@ -30,14 +30,35 @@ extension Lineage {
         // instances.
         let own = earlier.indices.filter { earlier[$0].lineage.stamp == mark.lineage.stamp }
         if own.count > Limits.earlierLineagesOfInstance, let oldest = own.last { earlier.remove(at: oldest) }
-        if earlier.count > Limits.earlierLineages { earlier.removeLast() }
+        keep(Limits.mostEarlierLineages)
     }
+
+    /// Forgets the least useful marks, but not the last stop.
+    fileprivate mutating func keep(_ count: Int) {
+        while earlier.count > count, let last = earlier.lastIndex(where: { $0.lineage != .stop }) {
+            earlier.remove(at: last)
+        }
+    }
+
+    var lastStop: Stamp? { earlier.first { $0.lineage == .stop }?.epoch.stamp }
 }
 
 extension FoundCopy {
     package var mark: Lineage.Mark {
         isErased
             ? Lineage.Mark(.stop, epoch, turns: .max) : Lineage.Mark(state.lineage?.id ?? .zero, epoch, turns: turns)
+    }
+
+    /// Up to where the last stop of this id has erased its states.
+    package var lastStop: Stamp? { isErased ? epoch.stamp : state.lineage?.lastStop }
+
+    /// Whether its own instance has put it into a new lineage. With a shared store, a synchronous kind does that only to
+    /// hand over a state that it could not save.
+    fileprivate var isBranch: Bool { state.lineage.map { $0.id.number > 0 && $0.id.stamp == epoch.stamp } ?? false }
+
+    /// Whether this saved state has all that such a branch has answered, and has gone on without it.
+    fileprivate func outdates(unsaved other: FoundCopy) -> Bool {
+        !isBranch && other.isBranch && !other.covers(self) && other.state.lineage?.confirmed.map(covers) == true
     }
 
     /// Whether this state may replace another.
@@ -69,20 +90,29 @@ package struct StateChoice: Equatable, Sendable {
     package private(set) var winner: FoundCopy?
     /// States that the winner does not cover. They must be merged or set aside before anything replaces them.
     package private(set) var losers: [FoundCopy] = []
+    /// The latest tombstone.
+    let stop: FoundCopy?
     /// Everything that was found, which the next state must cover.
     private let found: [Lineage.Mark]
 
     /// - Parameters:
     ///   - own: the state that the host has in memory, which is preferred to an equal one.
     ///   - chosen: a state that an operator restores. It wins against all others.
-    package init(among states: [FoundCopy], own: FoundCopy? = nil, chosen: FoundCopy? = nil) {
+    ///   - answersFromStore: the process answers only what a shared store has saved.
+    package init(
+        among states: [FoundCopy], own: FoundCopy? = nil, chosen: FoundCopy? = nil, answersFromStore: Bool = false
+    ) {
         let stop = states.filter(\.isErased).max { $0.epoch < $1.epoch }
         let others = states.filter(\.hasState).sorted {
             ($0.epoch, $0.turns, $0.number) > ($1.epoch, $1.turns, $1.number)
         }
         let all = (own.map { [$0] } ?? []) + others
         found = (all + (stop.map { [$0] } ?? [])).map(\.mark)
-        let living = all.filter { stop?.covers($0) != true }
+        self.stop = stop
+        var living = all.filter { stop?.covers($0) != true }
+        if answersFromStore, living.count > 1 {
+            living = living.filter { [living] state in !living.contains { $0.outdates(unsaved: state) } }
+        }
 
         // Of states that cover each other, the first stays.
         var heads: [FoundCopy] = []
@@ -120,6 +150,8 @@ package struct StateChoice: Equatable, Sendable {
         }
         lineage.confirmed = winner?.mark
         for mark in found.reversed() where mark.lineage != lineage.id { lineage.name(mark) }
+        // A silent keeper may have a copy of any ancestor.
+        if silent == 0 { lineage.keep(max(Limits.earlierLineages, found.count + 2)) }
         return lineage
     }
 }

@@ -144,7 +144,7 @@ extension Gate {
         if let refusal = refusalOfPhase { return .refuse(refusal) }
         if demand.deadline <= now { return .refuse(.deadlinePassed) }
         guard mailboxTakes(demand, at: now) else { return .refuse(.overloaded) }
-        return admit(Turn(id: turn, request: source.request), chain: chain)
+        return admit(Turn(id: turn, request: source.request), chain: chain, demand)
     }
 
     /// The same for a call that is not refused for its waiting time.
@@ -193,13 +193,17 @@ extension Gate {
         !box.isEmpty && box[0].window.mayHaveForgotten(request)
     }
 
-    private mutating func admit(_ turn: Turn, chain: [TurnID]) -> Admission {
+    private mutating func admit(_ turn: Turn, chain: [TurnID], _ demand: Demand) -> Admission {
         let mayRun = mayRun(chain)
         let limit = isOpen ? limits.mailbox : limits.parked
         guard (mayRun ? running.count : waitingCount) < Int(limit) else { return .refuse(.overloaded) }
         guard mayRun else {
             let isCallBack = running.contains(anyOf: chain)
-            if isCallBack { traffic.waiting.append(turn, callingBack: chain) } else { traffic.waiting.append(turn) }
+            if isCallBack {
+                traffic.waiting.append(turn, callingBack: chain)
+            } else {
+                traffic.waiting.append(turn, for: demand)
+            }
             return .waiting
         }
         start(turn)

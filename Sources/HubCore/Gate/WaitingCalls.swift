@@ -8,9 +8,11 @@ struct WaitingCalls: Hashable, Sendable {
         var turn: Turn
         /// The chain of a call-back; empty for any other call.
         var chain: [TurnID] = []
+        /// `nil` if no call may overtake it.
+        var deadline: Instant?
     }
 
-    /// The call-backs, then the other calls, each in the order they arrived.
+    /// The call-backs, then the other calls, each in the order they arrived. But see ``Demand/Place``.
     private var queue: Deque<Queued> = []
     private var callBacks = 0
     private var underWay = RequestsUnderWay()
@@ -30,8 +32,12 @@ struct WaitingCalls: Hashable, Sendable {
         underWay[request] != nil
     }
 
-    mutating func append(_ call: Turn) {
-        queue.append(Queued(turn: call))
+    mutating func append(_ call: Turn, for demand: Demand) {
+        var place = queue.count
+        while demand.place == .byDeadline, place > 0, let other = queue[place - 1].deadline, other > demand.deadline {
+            place -= 1
+        }
+        queue.insert(Queued(turn: call, deadline: demand.place == .ofCast ? nil : demand.deadline), at: place)
         if let request = call.request { begin(request, as: call.id) }
     }
 

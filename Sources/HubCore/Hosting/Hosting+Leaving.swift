@@ -379,10 +379,13 @@ extension Hosting {
         wake(place, at: until, &hub)
     }
 
-    /// Removes the record of a completed move once it has expired and the old instance has ended.
+    /// Removes the record of a completed move once the old instance has ended, and the record has expired or leads nowhere.
+    /// Until then no node starts the child.
     mutating func forgetMove(_ place: UInt32, _ move: MoveSource, _ hub: inout HubContext) {
-        guard phase(place) == .given, move.due <= hub.now || hub.view?.contains(move.target) != true else { return }
-        drop(place, &hub)
+        guard phase(place) == .given, let slot = children[place]?.slot.slot else { return }
+        // A node that is stopping has not waited for the target.
+        let hasEndedThere = hub.drain?.isStopping != true && !hub.registry.hasForeignCopy(slot)
+        if hasEndedThere || move.due <= hub.now || hub.view?.contains(move.target) != true { drop(place, &hub) }
     }
 
     /// Continues a move whose timer fired or whose target is lost.

@@ -56,6 +56,17 @@ extension Hosting {
         order(place, .superseded(nil), &hub)
     }
 
+    /// Restarts an instance from the saved state. If that is erased, an entity was stopped without this node hearing of
+    /// it. Only a call may start it again.
+    mutating func endOutdated(_ instance: InstanceID, isErased: Bool, _ hub: inout HubContext) {
+        guard let (_, slot) = find(instance, &hub) else { return }
+        guard isErased, hub.registry.desired(of: slot) == .running,
+            hub.registry.kind(of: slot).map(hub.settings.unlisted.contains) == true,
+            hub.rival(of: slot, against: instance.epoch) == nil, hub.stops[instance.child] == nil
+        else { return endToRestart(slot, &hub) }
+        hub.stopDesiring(of: slot, because: .sleep)
+    }
+
     /// Whether the declared revision is newer than the instance's.
     mutating func isOutdated(_ slot: Slot, _ hub: inout HubContext) -> Bool {
         let revision = hub.registry.revision(of: slot)

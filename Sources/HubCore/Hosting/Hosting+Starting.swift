@@ -108,9 +108,12 @@ extension Hosting {
             cause: hosted.cause, deadline: startDeadline(of: child.kind, slot, &hub))
         order.place = place
         (order.finishesStop, order.leavesKeys) = (stop != nil, stop?.leavesKeys == true)
-        if hub.settings.sharesStore, hosted.cause != .start { order.since = hub.registry.since(of: slot) }
+
         if hub.registry.exposure(of: slot).isSpeculative, stop == nil {
             order.speculation = hub.settings.unlisted.contains(child.kind) ? .butForIdleTime : .exact
+        }
+        if hub.settings.sharesStore, hosted.cause != .start || order.speculation != nil {
+            order.since = hub.registry.since(of: slot)
         }
         if stop == nil, let demand = demand(for: place, &hub) {
             order.demand = starts.leave(with: demand, at: hub.now)

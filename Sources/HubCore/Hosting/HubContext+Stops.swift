@@ -62,6 +62,13 @@ extension HubContext {
     /// Whether a later instance may have run the stopped child, while this node was cut off or paused.
     func mayHaveReplaced(_ child: HostedChild) -> Bool {
         if isTakenOver(child) { return true }
+        // The host saves a stop before it writes the tombstone, so that one comes from another instance.
+        let slot = child.slot.slot
+        if case .requested? = registry.stopReason(of: slot), savesStop(of: registry.id(of: slot), slot),
+            !hasOlderMembers
+        {
+            return true
+        }
         return child.isSuspended || isHalted || view?.standing == .unsure || child.epoch.stamp < runBegan
             || child.epoch < child.outranker || (child.isUnfenced && child.epoch != child.firstEpoch)
     }

@@ -139,6 +139,16 @@ extension HubMachine {
         return true
     }
 
+    /// Gives back a request that may have lain in a paused node. Only a caller that still waits makes a new one.
+    mutating func returnsIfOld(_ request: OperationRequest, _ place: ItemPlace) -> Bool {
+        let present = hub.registry.mint(at: hub.now)
+        guard present.isLate(for: request.stamp, by: Limits.stopWanted * 2 * max(1, hub.settings.distance)) else {
+            return false
+        }
+        acknowledgements.say(.outdated(present), place, &hub)
+        return true
+    }
+
     // MARK: - Forwarding
 
     private mutating func pass(
@@ -213,6 +223,8 @@ extension HubMachine {
             }
         }
         let since = hub.registry.since(request.stamp, at: hub.now)
+        // No tombstone tells this node if an unlisted child has been stopped since.
+        if since != nil, hub.settings.unlisted.contains(item.child.kind), returnsIfOld(request, place) { return }
         if let since, since <= hub.registry.horizon {
             return acknowledgements.say(.outdated(hub.registry.horizon), place, &hub)
         }

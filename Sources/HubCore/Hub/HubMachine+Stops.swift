@@ -141,12 +141,7 @@ extension HubMachine {
     private mutating func saveStop(of child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
         let isNew = !hub.stops.isAsked(child, by: request.operation)
         if isNew, !request.work.isUndo, hub.isPartitioned { return }  // The requester retries until its deadline.
-        // The request may have lain in a paused node. Only a caller that still waits makes a new one.
-        if isNew, !request.work.isUndo, case let present = hub.registry.mint(at: hub.now),
-            present.isLate(for: request.stamp, by: Limits.stopWanted * 2 * max(1, hub.settings.distance))
-        {
-            return acknowledgements.say(.outdated(present), place, &hub)
-        }
+        if isNew, !request.work.isUndo, returnsIfOld(request, place) { return }
         guard let slot = hub.row(toStop: child, for: request.operation) else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }
@@ -209,7 +204,11 @@ extension HubMachine {
         guard let (slot, scope) = hosting.stopEnded(instance, exit, isFinished: isFinished, &hub) else { return }
         let stop = hub.stops.remove(instance.child)
         let (starter, since) = (hub.registry.starter(of: slot), hub.registry.since(of: slot))
-        if hub.registry.desired(of: slot) == .running, stop?.ends(startOf: starter, since: since) != false {
+        // A node that was cut off lists its instance anew, which looks like a later start.
+        let hosts = hub.hosts(of: slot)
+        let isRelisted = !hosts.isEmpty && hosts.allSatisfy { $0.epoch.stamp.time <= scope.states }
+        if hub.registry.desired(of: slot) == .running, isRelisted || stop?.ends(startOf: starter, since: since) != false
+        {
             let reason = StopMachine.reason(for: stop?.cause, scope, sharesStore: hub.settings.sharesStore)
             hub.stopDesiring(of: slot, because: reason, askedAt: stop?.askedAt ?? .zero)
         } else {

@@ -92,7 +92,7 @@ extension HubMachine {
         for request in listing.parked.removeValue(forKey: slot) ?? [] { hub.send(.asked(request), to: hub.node) }
     }
 
-    mutating func followsDue() { listing.follows.periodEnded(&hub) }
+    mutating func followsDue() { listing.follows.timePassed(&hub) }
 }
 
 // MARK: - Shares
@@ -161,7 +161,7 @@ extension HubMachine {
         hub.shares = shares
         if hasChanged || hasSettled || hasGivenUp {
             beginSweep()
-            if hasSettled || hasGivenUp { listing.follows.tellAll() }
+            listing.follows.tellAll()
             return true
         }
         guard sweep.left == 0, listing.dozers.unanswered == 0, !hub.registry.hasDirty else { return false }

@@ -178,8 +178,7 @@ package struct HubMachine: Machine, Equatable {
         case .instancesDozed(let instances, let busy): dozed(instances, busy: busy)
         case .instanceFenced(let instance, let isEmpty): hosting.fenced(instance, isEmpty: isEmpty, &hub)
         case .instanceOutranked(let instance, let epoch): hosting.outranked(instance, by: epoch, &hub)
-        case .instanceOutdated(let instance):
-            if let (_, slot) = hosting.find(instance, &hub) { hosting.endToRestart(slot, &hub) }
+        case .instanceOutdated(let instance, let isErased): hosting.endOutdated(instance, isErased: isErased, &hub)
         case .traps(let event): take(event)
         case .saving(let event): take(event)
         case .fitness(let event): take(event)

@@ -41,10 +41,7 @@ package struct StartingState: Sendable {
 
     /// Whether a shared store has nothing but the erasure of this start's state.
     package func isErased(since start: Stamp?) -> Bool {
-        guard let start, state == nil,
-            let stop = fenced?.lineage.earlier.first(where: { $0.lineage == .stop })?.epoch.stamp
-        else { return false }
-        return stop == Stamp(erasingUpTo: stop.time) && stop >= start
+        state == nil && fenced?.lineage.isErased(since: start) == true
     }
 
     /// Lets a stop go on without a state that cannot be read.
@@ -78,9 +75,18 @@ extension StartOrder {
         guard let speculation else { return false }
         guard let recovery else { return true }
         if case .unreachable = recovery { return true }
+        // The child was stopped after its callers asked. Those that still wait ask again.
+        if case .run(nil, _, let fenced) = recovery { return fenced.lineage.isErased(since: since) }
         guard case .run(let copy, _, _) = recovery, var stored = copy?.child else { return false }
         stored.nodes = child.nodes
         if speculation == .butForIdleTime { stored.idle = child.idle }
         return stored != child
+    }
+}
+
+extension Lineage {
+    fileprivate func isErased(since start: Stamp?) -> Bool {
+        guard let start, let stop = lastStop else { return false }
+        return stop == Stamp(erasingUpTo: stop.time) && stop >= start
     }
 }

@@ -58,3 +58,13 @@ package struct Lineage: Hashable, Sendable {
         package static let nothing = Mark(.zero, .none, turns: 0)
     }
 }
+
+extension Lineage {
+    /// The epoch of an instance of this history that the other never went on from; `nil` if none is certain.
+    package func apart(from other: Lineage) -> Stamp? {
+        guard other.earlier.count < Limits.earlierLineages else { return nil }
+        let known = Set([other.id.stamp] + other.earlier.map(\.lineage.stamp))
+        let own = ([id] + earlier.map(\.lineage)).filter { $0.number == 0 && $0 != .zero }.map(\.stamp).max()
+        return own.flatMap { known.contains($0) ? nil : $0 }
+    }
+}

@@ -85,6 +85,11 @@ extension AskedOperation.Work {
         }
     }
 
+    /// `nil` unless a child is started that can fall asleep.
+    func idleTime(at index: Int) -> Duration? {
+        if case .start(let children, _) = self { children[index].idle } else { nil }
+    }
+
     package var rollsBack: Bool {
         if case .start(_, let options) = self { options.onFailure == .rollBack } else { false }
     }
@@ -278,6 +283,15 @@ extension AskedOperation {
             case .unseen(let outcome, let stamp) = open[position].items[Int(place)]
         else { return nil }
         return (outcome, stamp)
+    }
+
+    /// The children with such an answer that can fall asleep.
+    func unseenSleepers(in number: UInt32) -> [ChildID] {
+        (chunk(number)?.items ?? []).enumerated().compactMap { place, item in
+            let index = index(chunk: number, place: UInt8(place))
+            guard case .unseen = item, work.idleTime(at: index) != nil else { return nil }
+            return work.id(at: index)
+        }
     }
 
     /// Marks an answer as visible in this node's registry.

@@ -134,7 +134,12 @@ struct VoteTally: Equatable, Sendable {
     }
 
     /// This node has lost the store for a while, and the others may have too.
-    mutating func interrupt() { for vote in votes { watched[vote.run]?.stillSince = nil } }
+    mutating func interrupt() {
+        for vote in votes {
+            watched[vote.run]?.stillSince = nil
+            watched[vote.run]?.unseenSince = nil
+        }
+    }
 
     /// A member that cannot reach the store keeps its vote, but must not keep others from founding.
     private func dropTime(of vote: Vote) -> Instant? {

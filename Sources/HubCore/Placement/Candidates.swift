@@ -85,6 +85,11 @@ package struct Candidates: Sendable {
     /// - Parameter isDraining: excludes this node, regardless of the view.
     package mutating func see(_ view: MemberView, isDraining: Bool) {
         var members = view.members.filter { $0.service == .inService && !(isDraining && $0.name == view.node) }
+        var passedOver = view.members.filter { $0.service == .damped && !$0.isClosed }
+        // A member that flaps is better than none.
+        if !members.contains(where: { $0.traits.weight > 0 }) {
+            members = (members + exchange(&passedOver, with: [])).sorted { $0.name < $1.name }
+        }
         leavesOutStranded =
             !stranded.isEmpty && members.contains { $0.traits.weight > 0 && !stranded.contains($0.name) }
         if leavesOutStranded { members.removeAll { stranded.contains($0.name) } }
@@ -100,7 +105,7 @@ package struct Candidates: Sendable {
         let living = Set(incarnations.values)
         narrowed = narrowed.mapValues { Narrowed(lacking: $0.lacking.intersection(living)) }
             .filter { !$0.value.lacking.isEmpty }
-        flapping = view.members.filter { $0.service == .damped && !$0.isClosed }.map(PlacementView.Candidate.init)
+        flapping = passedOver.map(PlacementView.Candidate.init)
         let candidates = members.map(PlacementView.Candidate.init)
         base = Choice(PlacementView(version: view.version, node: view.node, members: candidates))
     }

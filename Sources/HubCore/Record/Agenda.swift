@@ -15,6 +15,8 @@ package struct AgendaSettings: Equatable, Sendable {
     package var isHeir = false
     /// The process's kind, for the dead letters of its call-backs.
     package var kind: ProcessKind?
+    /// The epoch under which the instance began, which the cursors of its events show.
+    package var epoch = Epoch.none
     /// How long an entity lives without a call.
     package var expiry: Duration?
     /// How long one attempt of a send may take.
@@ -409,8 +411,7 @@ extension Agenda {
 
 extension Agenda {
     package mutating func publish(_ bytes: [UInt8]) {
-        let history = Mix.finish(origin.time ^ Mix.finish(origin.incarnation.rawValue)) >> 24 | 1
-        record(.event(LoggedEvent(bytes, history: history)))
+        record(.event(LoggedEvent(bytes, history: EventCursor.history(of: origin, in: settings.epoch))))
         if case let surplus = state.events.surplus(over: settings.events), surplus > 0 {
             record(.eventsDropped(surplus))
         }

@@ -6,7 +6,7 @@ internal import DequeModule
 ///
 /// It is encoded as its text, which has only lowercase letters, digits and a hyphen.
 public struct EventCursor: Hashable, Codable, Sendable, LosslessStringConvertible {
-    /// Names the instance that published the event, so that two histories never share a cursor.
+    /// Names the instance that published the event, so that two histories never share a cursor. See ``history(of:in:)``.
     package var history: UInt64
     package var number: UInt64
 
@@ -40,6 +40,25 @@ public struct EventCursor: Hashable, Codable, Sendable, LosslessStringConvertibl
     public func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         try container.encode(description)
+    }
+}
+
+extension EventCursor {
+    private static var originBits: UInt64 { 15 }
+
+    /// The millisecond of an instance's epoch, and then some bits of its record's origin. Releases before 1.3 have only
+    /// 40 bits of the origin.
+    static func history(of origin: Stamp, in epoch: Epoch) -> UInt64 {
+        let hash = Mix.finish(origin.time ^ Mix.finish(origin.incarnation.rawValue))
+        if epoch == .none { return hash >> 24 | 1 }
+        return (epoch.stamp.time >> 16) << originBits | hash >> (64 - originBits)
+    }
+
+    /// Whether a stop that has erased the states up to this stamp has ended the process that published the event.
+    ///
+    /// - Returns: `nil` if the cursor does not tell.
+    func isErased(by stop: Stamp) -> Bool? {
+        history >> 40 == 0 ? nil : history >> Self.originBits <= stop.time >> 16
     }
 }
 

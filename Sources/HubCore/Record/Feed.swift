@@ -4,8 +4,8 @@ internal import DequeModule
 
 /// The readers' half of subscriptions: all readers of one process on one node, and the copy of its log that they share.
 ///
-/// A reader is only a cursor. If the copy does not have its place, the host is asked before the reader is told that it
-/// has lost events.
+/// A reader is only a cursor. If the copy does not have its place, the host is asked. If the host lacks it too, the
+/// saved copies tell why: the reader's process was stopped, the host is out of date, or the events are lost.
 package struct Feed: Sendable {
     /// Where the process is, as far as this node knows.
     package enum Source: Equatable, Sendable {
@@ -30,6 +30,9 @@ package struct Feed: Sendable {
         case followEverywhere(Follow)
         /// Read the log of the sleeping process, and report with ``Feed/found(_:for:at:)``.
         case lookUp(request: UInt64)
+        /// Read the saved state or tombstone, whether the process runs or not, and report with
+        /// ``Feed/copiesHave(_:stop:since:at:)``.
+        case askCopies(since: Instant)
     }
 
     package enum Read: Equatable, Sendable {
@@ -49,7 +52,13 @@ package struct Feed: Sendable {
         var request: UInt64?
         /// It came while no instance ran, so it is owed all events of the next one.
         var isEarly = false
-        var aheadSince: Instant?
+        /// The log has had its place at some time.
+        var wasPlaced = false
+        /// Since when the source has lacked its place.
+        var missingSince: Instant?
+        /// The saved copies lack its place too, and whether that is because of a stop.
+        var isLost = false
+        var isErased = false
     }
 
     package let id: UInt64
@@ -63,6 +72,11 @@ package struct Feed: Sendable {
     /// calls to the process must wait, so that their events come after that place.
     package private(set) var awaitsStore = false
     private var log: EventLog?
+    private var isLogStored = false
+    /// The states up to this stamp were erased by a stop.
+    private var lastStop = Stamp.zero
+    /// When the saved copies may be asked again.
+    private var copiesDue = Instant(nanoseconds: .min)
     /// The copy has dropped events by the kind's retention, so the host has too.
     private var isFull = false
     private var readers: [UInt64: Reader] = [:]
@@ -79,7 +93,7 @@ package struct Feed: Sendable {
     /// The request that last asked the host to begin anew.
     private var reset: UInt64 = 0
     private var pause = Limits.followRetry.lowerBound
-    /// When a shared store is read once more after a change of links or members, for a process without signals.
+    /// When the store is read once more after a change of links or members, for a process without signals.
     private var rereadAt: Instant?
     /// Set once the process is known to be stopped: until when its last events are waited for.
     private var stoppedUntil: Instant?
@@ -145,7 +159,7 @@ extension Feed {
         defer { readers.values[slot] = reader }
         guard let cursor = reader.cursor, let place = log?.place(of: cursor) else { return hasEnded ? .ended : .waits }
         if case .at(let first) = place, let count = log?.events.count {
-            reader = Reader(cursor: cursor)
+            reader = Reader(cursor: cursor, wasPlaced: true)
             guard first < count, let slice = log?.slice(first..<min(count, first + Limits.eventsPerRead)) else {
                 return hasEnded ? .ended : .waits
             }
@@ -156,17 +170,30 @@ extension Feed {
             if reader.request == nil { ask(for: number, &reader, at: now) }
             if reader.request ?? 0 > answered { return .waits }
         }
-        guard place == .after, !hasEnded else { return place == .before ? .fellBehind(cursor) : .rewound(cursor) }
+        if place == .before { return .fellBehind(cursor) }
+        if isStopped, !hasEnded { return .waits }
+        if hasEnded || reader.isErased { return reader.wasPlaced ? .ended : .rewound(cursor) }
+        return isLost(&reader, isAhead: place == .after, at: now) ? .rewound(cursor) : .waits
+    }
+
+    /// Judges a reader whose place the source lacks.
+    private mutating func isLost(_ reader: inout Reader, isAhead: Bool, at now: Instant) -> Bool {
+        let next = now.advanced(by: Limits.cursorRetry)
+        Instant.lower(&wake, to: next)
         if isCutOff || reset > answered {
-            reader.aheadSince = nil
-            Instant.lower(&wake, to: now.advanced(by: Limits.cursorPatience))
-            return .waits
+            reader.missingSince = nil
+            reader.isLost = false
+            return false
         }
+        let since = reader.missingSince ?? now
+        reader.missingSince = since
         // The host may have been replaced by one that this node has not heard of.
-        let end = (reader.aheadSince ?? now).advanced(by: Limits.cursorPatience)
-        if reader.aheadSince == nil { reader.aheadSince = now }
-        if end > now { Instant.lower(&wake, to: end) }
-        return end > now ? .waits : .rewound(cursor)
+        if reader.isLost, !isAhead || since.duration(to: now) >= Limits.cursorPatience { return true }
+        if copiesDue <= now {
+            copiesDue = next
+            actions.append(.askCopies(since: now))
+        }
+        return false
     }
 
     private mutating func ask(for number: UInt64, _ reader: inout Reader, at now: Instant) {
@@ -249,7 +276,6 @@ extension Feed {
     /// A node that was out of touch may have run the process, without this one ever hearing of that. It may go on
     /// doing so until the two are members to each other, because their registries do not exchange sleeps.
     package mutating func readStoreAgain(at now: Instant) {
-        guard isStoreShared else { return }
         slept(at: now)
         if signal != nil { return }
         rereadAt = now.advanced(by: Limits.followRetry.upperBound)
@@ -262,7 +288,19 @@ extension Feed {
         if source == .store, !isStopped { ask(resets: true, at: now) }
     }
 
-    package mutating func stopped(at now: Instant) {
+    /// The registry has a tombstone. That of an earlier process of the id may come late, and ends no later one's readers.
+    ///
+    /// - Parameter stop: up to where it erases the states; `nil` if it erases none.
+    package mutating func stopped(upTo stop: Stamp?, at now: Instant) {
+        guard let stop else { return stopped(at: now) }
+        lastStop = max(lastStop, stop)
+        let cursors = readers.values.map(\.cursor) + [log?.end]
+        let isListed = listed != .store && listed != .unknown
+        if !isListed, cursors.contains(where: { $0?.isErased(by: stop) == false }) { return slept(at: now) }
+        stopped(at: now)
+    }
+
+    private mutating func stopped(at now: Instant) {
         guard !isStopped else { return }
         awaitsStore = false
         // Even a sleeper may have woken and published, without this node hearing of it.
@@ -283,7 +321,16 @@ extension Feed {
 
     package mutating func heard(_ slice: EventSlice, from node: NodeName, at now: Instant) {
         guard !hasEnded else { return }
-        if node == host || stoppedUntil != nil { return take(slice, at: now) }
+        // A member may still have the last events of an earlier process of the id.
+        if stoppedUntil != nil, let end = lacked?.cursor ?? log?.end, case let place = slice.log.place(of: end),
+            place == .elsewhere || (place == .after && slice.isLast)
+        {
+            return
+        }
+        if node == host || stoppedUntil != nil {
+            isLogStored = false
+            return take(slice, at: now)
+        }
         // A former host still knows best where the readers that asked it begin.
         if let answer = slice.answer { place(by: .init(to: answer.request, now: answer.now, began: answer.now)) }
     }
@@ -292,12 +339,49 @@ extension Feed {
     package mutating func found(_ stored: EventLog, for request: UInt64, at now: Instant) {
         guard request > answered, !isStopped else { return }
         defer { endWaitForStore(at: now) }
-        let answer = EventSlice.Answer(to: request, now: stored.end, began: stored.end)
+        var newest = stored
+        // The directories that have the later events may be out of reach.
+        if !isStoreShared, isLogStored, let log, stored.end.number < log.end.number,
+            stored.end.history <= log.end.history
+        {
+            newest = log
+        }
+        let answer = EventSlice.Answer(to: request, now: newest.end, began: newest.end)
         // It may have woken since, and published events that the waiting readers are owed.
         guard source == .store else { return place(by: answer) }
-        var slice = EventSlice(feed: id, stored, EventRetention(count: .max, bytes: .max))
+        isLogStored = true
+        var slice = EventSlice(feed: id, newest, EventRetention(count: .max, bytes: .max))
         (slice.isFirst, slice.answer) = (true, answer)
         take(slice, at: now)
+    }
+
+    /// The answer to ``Action/askCopies(since:)``.
+    ///
+    /// - Parameter stop: see ``FoundCopy/lastStop``.
+    package mutating func copiesHave(_ saved: EventLog, stop: Stamp?, since asked: Instant, at now: Instant) {
+        guard !isStopped else { return }
+        lastStop = max(lastStop, stop ?? .zero)
+        woken = nil
+        var isSourceBehind = false
+        for (number, reader) in readers where reader.missingSince ?? .distantFuture <= asked {
+            guard let cursor = reader.cursor else { continue }
+            let isSaved = if case .at = saved.place(of: cursor) { true } else { false }
+            readers[number]?.isLost = !isSaved
+            readers[number]?.isErased = !isSaved && cursor.isErased(by: lastStop) == true
+            if isSaved { isSourceBehind = true }
+        }
+        if isSourceBehind { ask(resets: true, at: now) }
+        if readers.values.allSatisfy(\.isErased) { fetchLastEvents(at: now) }
+    }
+
+    /// This node has missed the stop of its readers' process. Its last host may still have its last events.
+    private mutating func fetchLastEvents(at now: Instant) {
+        let cursors = readers.values.compactMap(\.cursor)
+        guard let first = cursors.min(by: { ($0.number, $0.history) < ($1.number, $1.history) }) else { return }
+        stopped(at: now)
+        stoppedUntil = now.advanced(by: Limits.cursorRetry)
+        lacked = (first, asked + 1)
+        ask(resets: true, at: now)
     }
 
     private mutating func take(_ slice: EventSlice, at now: Instant) {
@@ -325,7 +409,9 @@ extension Feed {
     private mutating func place(by answer: EventSlice.Answer) {
         while let number = awaiting.popDue(at: Self.order(answer.request)) {
             guard let reader = readers[number] else { continue }
-            if reader.cursor == nil { readers[number] = Reader(cursor: reader.isEarly ? answer.began : answer.now) }
+            if reader.cursor == nil {
+                readers[number] = Reader(cursor: reader.isEarly ? answer.began : answer.now, wasPlaced: true)
+            }
             woken?.append(number)
         }
     }

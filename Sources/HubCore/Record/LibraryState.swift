@@ -398,23 +398,4 @@ package struct LibraryState: Equatable, Sendable {
         if events.start != .start { all.append(.eventsBegin(events.start)) }
         return all + events.events.map(RecordChange.event)
     }
-
-    /// Takes over what a history that forked from this one has left to do, and what it knows to be done. Its events are
-    /// not taken: their readers learn that their history is gone.
-    package mutating func merge(_ other: LibraryState) {
-        for timer in other.allTimers where timers[timer.name] == nil { apply(.timer(timer)) }
-        for key in other.keyOrder where keys[key] == nil { other.keys[key].map { apply(.key(key, $0)) } }
-        digests.apply(other.digests.all, dropped: 0, horizon: other.digests.horizon)
-        let known = Set(allSends.map(\.id))
-        for send in other.allSends where !known.contains(send.id) {
-            let key = EndedSend.Key(send.receiver, send.id.origin)
-            if endedSends[key].map({ $0.id < send.id }) ?? true { apply(.send(send)) }
-        }
-        for (key, ended) in other.endedSends where endedSends[key].map({ $0.id < ended.id }) ?? true {
-            apply(.sendEnded(ended))
-        }
-        for (origin, receipt) in other.received where received[origin]?.number ?? 0 < receipt.number {
-            received[origin] = receipt
-        }
-    }
 }

@@ -63,6 +63,8 @@ extension Registry {
         // A sleep is that of another instance. It replaces only an older tombstone, which would let in a late entry.
         if entry.stopReason == .sleep { return !hasLocalTombstone(slot) || entry.version <= version(of: slot) }
         if hasLocalTombstone(slot) || entry.version > version(of: slot) { return false }
+        // The row was made for a stop, which the peer has finished.
+        if exposure(of: slot).isSpeculative, !entry.isRunning, entry.origin == origin(of: slot) { return false }
         if exposure(of: slot).isSpeculative {
             // No exchange completes while a speculative start stands against a peer's entry, and a speculative start
             // that has not begun may be waiting for that exchange. Its askers start the child again, in the registry.

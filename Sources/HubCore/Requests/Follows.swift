@@ -2,7 +2,7 @@
 
 /// Tells readers where unlisted children run. A node with readers *follows* a child at its owner. The owner answers with
 /// a signal, and sends another whenever the child wakes, sleeps or stops. A signal says how things stand, so the next
-/// one makes up for one that was lost.
+/// one makes up for one that was lost. An owner is asked until it has answered.
 struct Follows: Equatable, Sendable {
     private struct Followed: Equatable, Sendable {
         struct Heard: Equatable, Sendable {
@@ -37,7 +37,9 @@ struct Follows: Equatable, Sendable {
     private var isNextInDoubt = false
     private var followers: [ChildID: Followers] = [:]
     private var period = 0
-    private var isScheduled = false
+    /// When all owners are told again, and when those that have not answered.
+    private var periodEnd: Instant?
+    private var retryAt: Instant?
 
     var hasWork: Bool { tellsAll || !untold.isEmpty }
     var hasFollowers: Bool { !followers.isEmpty }
@@ -71,7 +73,10 @@ struct Follows: Equatable, Sendable {
             if own.host != host { hub.step.tell(.signalled(child, .host(own.host))) }
             let owners = Set(
                 hub.shares.holders(of: hash) + [share.owner(ofHash: hash), own.host?.node].compactMap(\.self))
-            if isInDoubt { own.awaited = owners }
+            own.awaited = owners.filter {
+                !hub.older.contains($0) && (isInDoubt || own.awaited.contains($0))
+            }
+            if !own.awaited.isEmpty { Self.schedule(&retryAt, after: Limits.followsRetry, &hub) }
             followed[child] = own
             for owner in owners { messages[owner, default: []].append(child) }
         }
@@ -110,6 +115,7 @@ struct Follows: Equatable, Sendable {
             let signal =
                 hub.registry.slot(of: child).flatMap { hub.signal(of: $0) } ?? WakeSignal(child, .asleep, .zero)
             followers[child, default: Followers(last: signal)].nodes[node] = period
+            if followers[child]?.last != signal { followers[child]?.last = nil }
             if hub.older.contains(node) { _ = hub.list(child) } else { signals.append(signal) }
         }
         send(signals, to: node, &hub)
@@ -134,8 +140,16 @@ struct Follows: Equatable, Sendable {
         }
     }
 
-    mutating func periodEnded(_ hub: inout HubContext) {
-        (period, isScheduled, tellsAll) = (period + 1, false, !followed.isEmpty)
+    mutating func timePassed(_ hub: inout HubContext) {
+        if let due = retryAt, due <= hub.now {
+            retryAt = nil
+            if untold.isEmpty { isInDoubt = false }
+            untold = Set(untold).union(followed.filter { !$1.awaited.isEmpty }.keys).sorted()
+        }
+        guard let end = periodEnd, end <= hub.now else { return }
+        periodEnd = nil
+        period += 1
+        tellsAll = !followed.isEmpty
         followers = followers.compactMapValues { [period] old in
             let nodes = old.nodes.filter { period - $0.value < 3 }
             return nodes.isEmpty ? nil : Followers(nodes: nodes, last: old.last)
@@ -144,7 +158,14 @@ struct Follows: Equatable, Sendable {
     }
 
     private mutating func schedule(_ hub: inout HubContext) {
-        if !exchange(&isScheduled, with: true) { hub.due.add(.follows, at: hub.now.advanced(by: Limits.followsRepeat)) }
+        Self.schedule(&periodEnd, after: Limits.followsRepeat, &hub)
+    }
+
+    private static func schedule(_ timer: inout Instant?, after time: Duration, _ hub: inout HubContext) {
+        guard timer == nil else { return }
+        let due = hub.now.advanced(by: time)
+        timer = due
+        hub.due.add(.follows, at: due)
     }
 }
 

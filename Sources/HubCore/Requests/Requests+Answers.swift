@@ -75,7 +75,11 @@ extension Requests {
             hub.budget -= 1
             guard let (outcome, stamp) = operation.unseen(chunk: item.chunk, place: item.place) else { continue }
             let child = operation.id(chunk: item.chunk, place: item.place)
-            guard shows(outcome, stamp, of: child, askedAt: operation.stamp, &hub) else {
+            let idle = operation.work.idleTime(at: operation.index(chunk: item.chunk, place: item.place))
+            guard
+                shows(outcome, stamp, of: child, askedAt: operation.stamp, &hub)
+                    || mayHaveSlept(after: idle, since: stamp, &hub)
+            else {
                 awaited[child, default: []].append(item)
                 continue
             }
@@ -83,6 +87,12 @@ extension Requests {
             if let answer = operation.seen(chunk: item.chunk, place: item.place) { settled.append(answer) }
         }
         return (settled, didAny)
+    }
+
+    /// Whether a started child may be asleep again. Registries do not exchange sleeps, so its entry may never come.
+    private func mayHaveSlept(after idle: Duration?, since start: Stamp, _ hub: inout HubContext) -> Bool {
+        guard let idle, hub.isConfirmed() else { return false }
+        return hub.registry.mint(at: hub.now).isLate(for: start, by: max(idle, Limits.operationRetry))
     }
 
     /// Whether this node's readers see the outcome or a later state.

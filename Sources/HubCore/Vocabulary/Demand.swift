@@ -26,8 +26,20 @@ package struct Demand: Hashable, Sendable {
     private var firstUrgency: Urgency
     private var since: Instant
     package var deadline: Instant
+    let place: Place
 
-    package init(_ urgency: Urgency, since: Instant, until deadline: Instant) {
+    /// Where a call goes in its process's queue.
+    package enum Place: Sendable {
+        case last
+        /// It has been sent before, perhaps to the queue of an instance that has moved. So it goes before the calls with
+        /// later deadlines.
+        case byDeadline
+        /// It goes last, and none overtakes it, because the next call may come from the same task.
+        case ofCast
+    }
+
+    package init(_ urgency: Urgency, since: Instant, until deadline: Instant, place: Place = .last) {
+        self.place = place
         firstUrgency = urgency
         self.since = since
         self.deadline = deadline

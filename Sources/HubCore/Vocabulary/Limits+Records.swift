@@ -129,6 +129,8 @@ extension Limits {
     package static let followRetry: ClosedRange<Duration> = .milliseconds(250) ... .seconds(5)
     /// How long a cursor may be ahead of a host's log before its history counts as lost.
     package static let cursorPatience: Duration = .seconds(3)
+    /// How often the saved copies are asked for a cursor that a host's log lacks.
+    package static let cursorRetry: Duration = .seconds(1)
     /// How long readers wait for the last events of a stopped process, and how long its host keeps them.
     package static let lastEventsPatience: Duration = .seconds(8)
     /// How often a read is repeated because an event was published beside it.

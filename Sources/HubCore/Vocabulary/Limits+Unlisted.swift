@@ -10,6 +10,8 @@ extension Limits {
     package static let rowsPerShareRepeat = 12_500
     /// How often readers' nodes repeat which processes they follow. Owners forget after twice that, at the earliest.
     package static let followsRepeat: Duration = .seconds(20)
+    /// How soon they repeat it to an owner that has not answered.
+    package static let followsRetry: Duration = .seconds(1)
     /// An entity that has had no call for this long falls asleep when its owner changes.
     package static let quietBeforeDoze: Duration = .milliseconds(250)
     /// The dozing instances that end in one tick: few beside calls, and many on a node that is drained.

@@ -350,6 +350,8 @@ package enum Limits {
     package static let copiesPerMessage = 512
     /// The lineages that a state remembers having taken over from. A copy from an older one looks like a fork.
     package static let earlierLineages = 12
+    /// The same while a node that keeps copies is missing.
+    package static let mostEarlierLineages = 128
     package static let earlierLineagesOfInstance = 8
     /// How far beyond a promise a directory's floor is saved, in the ticks of a stamp: one second.
     package static let floorAhead: UInt64 = 1_000 << 16

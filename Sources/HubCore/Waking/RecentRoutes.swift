@@ -34,11 +34,12 @@ struct RecentRoutes: Sendable {
         self[child].flatMap { now < $0.until && (gone.isEmpty || !gone.contains($0.route.node)) ? $0 : nil }
     }
 
-    /// - Returns: whether a node has left.
+    /// - Returns: whether a node has left, or has joined earlier members.
     mutating func see(_ names: Set<NodeName>) -> Bool {
-        let left = exchange(&members, with: names).subtracting(names)
+        let before = exchange(&members, with: names)
+        let left = before.subtracting(names)
         gone.subtract(names)
-        if left.isEmpty { return false }
+        if left.isEmpty { return !before.isEmpty && before != names }
         (young, old, gone) = (young.filter { names.contains($1.route.node) }, [:], left)
         return true
     }

@@ -33,7 +33,7 @@ package enum WakeEffect<Fault: Sendable>: Sendable {
     case ended(ChildID, Fault?)
     /// Follows every `needed`.
     case woken(UInt64, Fault?)
-    /// All waiting calls must look for their children again.
+    /// The members have changed, so all waiting calls and readers must look for their children again.
     case routesLost
 }
 

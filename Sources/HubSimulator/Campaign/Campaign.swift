@@ -20,8 +20,6 @@ package struct Campaign: Sendable {
     package private(set) var simulated: Time = 0
     package private(set) var seeds: UInt64 = 0
     package private(set) var delays: Delays?
-    /// How many seeds met each known bug, and the command that replays the first.
-    package private(set) var knownBugs: [KnownBug: (seeds: Int, replay: String)] = [:]
 
     /// How many results of each job may wait for a slow seed before them.
     private static let lead = 16
@@ -74,7 +72,6 @@ package struct Campaign: Sendable {
     }
 
     package mutating func add(_ result: RunResult) {
-        for bug in result.knownBugs.keys { knownBugs[bug, default: (0, result.replay)].seeds += 1 }
         marks.add(result.marks)
         reach.addOnce(result.marks)
         coreEvents += result.coreEvents

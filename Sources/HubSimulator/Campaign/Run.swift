@@ -3,8 +3,6 @@
 package struct RunResult: Sendable {
     package var plan: Plan
     package var violation: Violation?
-    /// The first violation by each known bug that the run went on past.
-    package var knownBugs: [KnownBug: Violation]
     package var traceHash: UInt64
     package var coreEvents: UInt64
     package var calls: UInt64
@@ -45,8 +43,7 @@ package enum Simulation {
         world.marks.add(world.judge.marks)
         if let hubs = world.hubs { world.marks.add(hubs.marks) }
         return RunResult(
-            plan: plan, violation: world.violation, knownBugs: world.hubs?.knownBugs ?? [:],
-            traceHash: world.traceHash, coreEvents: world.coreEvents,
+            plan: plan, violation: world.violation, traceHash: world.traceHash, coreEvents: world.coreEvents,
             calls: world.callsEnded, operations: world.operationsEnded, simulated: world.now, marks: world.marks,
             delays: world.hubs?.liveness?.delays)
     }

@@ -39,7 +39,7 @@ final class Judge {
 
     init(_ plan: Plan, seats: Int) {
         self.plan = plan
-        bounds = Bounds(plan.conditions)
+        bounds = Bounds(plan)
         witnesses = Array(repeating: Witness(), count: seats)
     }
 

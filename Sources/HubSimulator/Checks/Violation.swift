@@ -105,14 +105,15 @@ package struct Bounds: Hashable, Sendable {
     /// Whether the conditions are mild enough to ask for detection in time.
     package var areStrict: Bool
 
-    init(_ conditions: Conditions) {
+    init(_ plan: Plan) {
+        let conditions = plan.conditions
         let trip = 2 * (conditions.delay + conditions.jitter) + conditions.driverPause
         let settle = Time(conditions.membership.settleTime)
         let slowness: Time = conditions.slowNode == nil ? 0 : .seconds(2)
         let lateness = conditions.latePerMillion > 0 ? conditions.lateness : 0
         agreement =
             .seconds(5) + settle + Time(conditions.links.dialBackoffMaximum) + 10 * trip + slowness + lateness
-        hubs = agreement + .seconds(6) + 20 * trip + Self.hubDelay(conditions.hubs)
+        hubs = agreement + .seconds(6) + (20 + Self.registryTrips(plan)) * trip + Self.hubDelay(conditions.hubs)
         suspected = .seconds(2) + 4 * trip
         dead = .seconds(5) + 4 * trip
         ended = .seconds(1) + 8 * trip
@@ -120,6 +121,12 @@ package struct Bounds: Hashable, Sendable {
         let hasUsualSettings =
             conditions.membership == Conditions().membership && conditions.links == Conditions().links
         areStrict = hasUsualSettings && conditions.slowNode == nil && conditions.lossPerMillion <= 10_000
+    }
+
+    /// The round trips in which a registry tells four changes of each child. They count where a world has narrowed its window.
+    private static func registryTrips(_ plan: Plan) -> Time {
+        let children = max(plan.conditions.hubs.children, Set(plan.requests.flatMap(\.children)).count)
+        return Time(4 * children / max(1, plan.conditions.hubs.limits.registry.windowRows))
     }
 
     /// Extra time for a slow authority, slow initializers and low start concurrency.

@@ -32,25 +32,19 @@ struct ActivityLedger {
     /// The arguments and results of calls with reports, because a simulated call carries only its number.
     var reports: [Int: ActivityReport] = [:]
     var results: [Int: Bool] = [:]
-    /// The processes that have merged a state with one copy. Their activities may begin again.
-    var forked: Set<ChildID> = []
 
     mutating func begin(_ key: Int, on hub: HostedHub) {
         entries[key]?.begins += 1
         guard let entry = entries[key], entry.begins > Self.terms[entry.name]?.attempts ?? 0, hub.world.losesNothing
         else { return }
-        let isForked = !forked.isDisjoint(with: [entry.maker, entry.maker.heir])
-        let bug = isForked ? .mergeRepeatsActivity : hub.world.once.revived[key]
-        hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times", knownAs: bug)
+        hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times")
     }
 
     /// Call this at rest.
     func check(on hub: HostedHub) {
         for (key, entry) in entries.sorted(by: { $0.key < $1.key }) {
             guard let fault = fault(of: key, entry, in: hub.world) else { continue }
-            let isSaved = hub.world.stops.isSaved(entry.increment)
-            let bug = isSaved ? nil : StopBook.bug(skippingSaveOf: entry.maker, in: hub.world)
-            hub.complain(.lost, "activity \(key) of \(entry.maker) \(fault)", knownAs: bug)
+            hub.complain(.lost, "activity \(key) of \(entry.maker) \(fault)")
         }
     }
 

@@ -79,8 +79,8 @@ struct CallBook {
             executor == (hub.runNumber, instance) || contains(state, calls[number].increment)
                 || (!hub.hasCopies && !hub.world.isDivided(child, of: hub.id))
         {
-            let bug = hub.world.once.revived[number]
-            hub.complain(.twice, "call \(number) to \(child) is executed twice (S6)", knownAs: bug)
+
+            hub.complain(.twice, "call \(number) to \(child) is executed twice (S6)")
         }
         calls[number].executor = (hub.runNumber, instance)
         if calls[number].end == .failed(.notExecuted) {

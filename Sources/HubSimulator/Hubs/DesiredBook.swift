@@ -20,9 +20,6 @@ struct DesiredBook {
         var looseStart: Time = 0
         var looseStop: Time = 0
         var looseChange: Time = 0
-        /// Until when a speculative start may lie in a node that is out of touch, although another node has answered
-        /// it.
-        var looseSpeculation: Time = 0
         var startAsked: Time = -1
         var stopAsked: Time = -1
         var changeAsked: Time = -1
@@ -34,8 +31,7 @@ struct DesiredBook {
     struct Certain {
         var version: DesiredChild.Version
         var runNumbers: [Int]
-        /// The known bug that may undo it.
-        var bug: KnownBug?
+
     }
 
     /// How long a request may stay in flight.
@@ -88,7 +84,6 @@ struct DesiredBook {
         guard var record = records[key] else { return }
         record.touched = hub.world.now
         let now = hub.world.now
-        if work.isSpeculative, !hub.world.isCalm { record.looseSpeculation = now + Self.afterlife }
         // A change gives the record a newer stamp, which other nodes may not have.
         let isUnchanged = record.changeAsked <= work.askedAt && record.looseChange < work.askedAt
         switch answer.outcome {
@@ -115,12 +110,10 @@ struct DesiredBook {
         case .stopped(_, holders: 0): break  // Only its host knew it.
         case .stopped(_, let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), !held.isRunning else { break }
-            let isHidden = Self.isHidden(stop: work.key, of: answer.child, on: hub, registries)
-            held.check(holders, hub, answer, knownAs: isHidden ? .sleepHidesStop : nil)
+            held.check(holders, hub, answer)
             guard held.isHighest else { break }
-            let bug: KnownBug? = record.looseSpeculation < now ? nil : .stoppedEntityReturns
-            record.stopped = Certain(version: held.version, runNumbers: held.runNumbers, bug: bug)
-            checkStopped(answer.child, hub, knownAs: bug)
+            record.stopped = Certain(version: held.version, runNumbers: held.runNumbers)
+            checkStopped(answer.child, hub)
         case .changed(let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), held.isPermanent else {
                 break
@@ -133,13 +126,6 @@ struct DesiredBook {
         case .failed: break
         }
         records[key] = record
-    }
-
-    /// Whether the caller's node has replaced an entity's stop, which others hold, with a record of its own.
-    private static func isHidden(stop: RequestID, of child: ChildID, on hub: HostedHub, _ all: [HubRegistry]) -> Bool {
-        guard hub.mayBeUnlisted(child), hub.world.plan.conditions.hubs.leaseTime != nil else { return false }
-        func holds(_ node: any MachineHolder) -> Bool { node.look { KnownDesired(child, $0.registry)?.origin } == stop }
-        return !holds(hub) && all.contains { holds($0.holder) }
     }
 
     private func loosen(_ record: inout Record, _ work: AskedWork, until time: Time) {
@@ -204,16 +190,16 @@ struct DesiredBook {
         guard let stopped = records[HubChild(hub: hub.id, child: instance.child)]?.stopped,
             stopped.runNumbers.contains(hub.runNumber)
         else { return }
-        hub.complain(.resurrection, "\(instance.child) was stopped, and is activated again (S9)", knownAs: stopped.bug)
+        hub.complain(.resurrection, "\(instance.child) was stopped, and is activated again (S9)")
     }
 
     /// Without faults, an acknowledged stop leaves no instance, not even a terminating one.
-    private func checkStopped(_ child: ChildID, _ hub: HostedHub, knownAs bug: KnownBug?) {
+    private func checkStopped(_ child: ChildID, _ hub: HostedHub) {
         guard hub.world.isCalm else { return }
         for other in hub.world.hubs(of: hub.id) {
             guard other.places.keys.contains(where: { $0.child == child }) else { continue }
             hub.complain(
-                .resurrection, "\(child) is said to be stopped and runs on \(other.name) (S9)", knownAs: bug)
+                .resurrection, "\(child) is said to be stopped and runs on \(other.name) (S9)")
         }
     }
 }
@@ -280,16 +266,16 @@ private struct Holding {
     }
 
     /// S8: the record has as many holders as reported, and at least a majority or the gossip fanout.
-    func check(_ holders: Int, _ hub: HostedHub, _ answer: ChildAnswer, knownAs bug: KnownBug? = nil) {
+    func check(_ holders: Int, _ hub: HostedHub, _ answer: ChildAnswer) {
         if isRunning, hub.world.isOvertaken(answer.child, on: hub) { return }
         // A node that dropped the start because a horizon passed it needs no tombstone.
         if !isRunning, hub.world.isDroppedAnywhere(answer.child, hub.id) { return }
         if holders > count {
-            hub.complain(.holders, "\(answer.child): said to be held by \(holders), and \(count) do (S8)", knownAs: bug)
+            hub.complain(.holders, "\(answer.child): said to be held by \(holders), and \(count) do (S8)")
         }
         let fanout = (hub.world.plan.conditions.hubs.setup.synchronization as? Gossip).map { max(2, $0.fanout) }
         if count < min(smallestView / 2 + 1, fanout ?? .max) {
-            hub.complain(.holders, "\(answer.child): held by \(count) of at least \(smallestView) (S8)", knownAs: bug)
+            hub.complain(.holders, "\(answer.child): held by \(count) of at least \(smallestView) (S8)")
         }
     }
 }

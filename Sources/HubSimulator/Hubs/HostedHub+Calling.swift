@@ -269,7 +269,8 @@ extension HostedHub {
                 once: call.purpose?.once(call.number))
             arrive(
                 HeldCall(
-                    hub: id, child: call.child, waiter: waiter, mode: mode, deadline: call.deadline, urgency: urgency))
+                    hub: id, child: call.child, waiter: waiter, mode: mode, deadline: call.deadline, urgency: urgency,
+                    isSentAgain: number > 1))
             return .none
         }
         guard let link = resident.connection(to: node) else { return ask(key) { $0.notSent(.noLink, sending: number) } }
@@ -279,6 +280,7 @@ extension HostedHub {
         envelope.remainingNanoseconds = now.duration(to: call.deadline).wholeNanoseconds
         envelope.oldestOpen = call.oldestOpen
         envelope.urgency = urgency
+        envelope.isSentAgain = number > 1
         envelope.once = call.purpose?.once(call.number)
         var payload = ByteWriter(capacity: 8)
         payload.u64(UInt64(call.number))

@@ -115,16 +115,14 @@ extension HostedHub {
             if world.plan.conditions.hubs.merges {
                 let state = world.calls.merge(
                     theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine), at: world.now)
-                for fork in [mine] + theirs {
-                    if let record = try? RecordContents(fork).library { world.once.merged(record) }
-                    if fork.lineage?.id.copies == 1 { world.activities.forked.insert(child.id) }
-                }
-                merged = try? RecordWriter.merge([mine] + theirs, as: (1, CallBook.bytes(of: state)), with: mine.gate)
+                let fork = LibraryState.Fork(of: Receiver(child.id, of: id, kind: child.kind), at: wall)
+                merged = try? RecordWriter.merge(
+                    [mine] + theirs, as: (1, CallBook.bytes(of: state)), after: fork, with: mine.gate)
             }
             later(.durability(.merged(number, merged)), after: storeChance.within(0...(.milliseconds(2))))
         case .fenced(let instance, let isEmpty): post(.instanceFenced(instance, isEmpty: isEmpty))
         case .outranked(let instance, let epoch): post(.instanceOutranked(instance, by: epoch))
-        case .outdated(let instance): post(.instanceOutdated(instance))
+        case .outdated(let instance, let isErased): post(.instanceOutdated(instance, isErased: isErased))
         case .wake(let child): if rows[child] == nil { askToWake(child, mayStart: false, calledAt: now) }
         case .recovered(let ticket, let recovery): recovered(questions.removeValue(forKey: ticket), recovery)
         case .labelled(let ticket, let state):

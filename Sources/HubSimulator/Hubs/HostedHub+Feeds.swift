@@ -11,8 +11,8 @@ struct SimulatedFeed {
     /// The last event that it has read; `nil` before the first.
     var last: CallBook.State?
     var wake: Instant?
-    /// An instance of another life of the child has sent it events.
-    var hasMetOtherLife = false
+    /// An answered event that it has not read, and since when.
+    var awaited: (event: CallBook.State, since: Time)?
 }
 
 /// The log of a process that has stopped.
@@ -60,7 +60,7 @@ extension HostedHub {
     func showFeed(_ row: ReadRow) {
         change(feedOf: row.child) { [now] feed in
             if case .sleeps = row.end { feed.slept(at: now) }
-            if case .stopped = row.end, !row.hasNeverRun { feed.stopped(at: now) }
+            if case .stopped(let stop) = row.end, !row.hasNeverRun { feed.stopped(upTo: stop?.stamp, at: now) }
         }
     }
 
@@ -85,9 +85,19 @@ extension HostedHub {
             case .follow(let follow, let node): send(.follow(child, follow), to: node)
             case .followEverywhere(let follow):
                 for member in view?.members ?? [] { send(.follow(child, follow), to: member.name) }
+            case .askCopies(let since): askCopies(forFeedOf: child, since: since)
             case .lookUp(let request): ask(.events(child, request: request)) { .lookupAsked($0, child) }
             }
         }
+    }
+
+    private func askCopies(forFeedOf child: ChildID, since: Instant) {
+        let question = DurabilityQuestion.savedRecord { hub, recovery in
+            guard case .found(let copy) = recovery else { return }
+            let log = copy.flatMap { try? RecordContents($0.state).library.events } ?? EventLog()
+            hub.change(feedOf: child) { $0.copiesHave(log, stop: copy?.lastStop, since: since, at: hub.now) }
+        }
+        ask(question) { .lookupAsked($0, child, orTombstone: true) }
     }
 
     /// - Returns: whether the subscription goes on.
@@ -98,15 +108,11 @@ extension HostedHub {
             case .fellBehind: return false
             case .ended:
                 world.marks.reach(.record(.endedFeed))
-                if !world.isMortal(child) { complain(.lost, "a reader of \(child) is told of a stop") }
+                let hasEnded = own.last.map { !world.losesNothing || self.hasEnded($0, of: child) } ?? true
+                if !world.isMortal(child) || !hasEnded { complain(.lost, "a reader of \(child) is told of a stop") }
                 return false
             case .rewound(let cursor):
-                // A node that has missed a stop finds the log of the next life, or offers that of the last.
-                let isStopped = own.hasMetOtherLife || own.last.map { hasEnded($0, of: child) } ?? true
-                if world.losesNothing, !world.mayFork {
-                    let bug: KnownBug? = isStopped && world.isMortal(child) ? .stopRewindsReader : nil
-                    complain(.lost, "\(child) has lost the event \(cursor)", knownAs: bug)
-                }
+                if world.losesNothing, !world.mayFork { complain(.lost, "\(child) has lost the event \(cursor)") }
                 return false
             case .events(let log):
                 world.marks.reach(.record(.event))
@@ -165,11 +171,6 @@ extension HostedHub {
                 follow, from: peer, agenda.state.events, visible: agenda.visibleEvents, isSuspended: isSuspended)
             sendEvents(of: number)
         case .events(let child, let slice) where feeds[child]?.feed.id == slice.feed:
-            if let last = feeds[child]?.last, slice.log.count > 0,
-                world.calls.first(of: CallBook.state(in: slice.log[0].bytes)) != world.calls.first(of: last)
-            {
-                feeds[child]?.hasMetOtherLife = true
-            }
             change(feedOf: child) { [now] in $0.heard(slice, from: peer, at: now) }
         case .events(let child, let slice): if !slice.isLast { send(.unfollow(child, feed: slice.feed), to: peer) }
         case .unfollow(let child, let feed):
@@ -187,6 +188,24 @@ extension HostedHub {
         let slices = instances[number]?.record?.publisher.next(
             agenda.state.events, visible: agenda.visibleEvents, agenda.settings.events)
         for (node, slice) in slices ?? [] { send(.events(child, slice), to: node) }
+    }
+
+    /// Without faults, each reader that has read anything gets the later events of that life in time.
+    func auditReaders() {
+        guard let calmFrom = world.liveness?.calmFrom, !resident.isLeaving else { return }
+        for (child, own) in feeds.sorted(by: { $0.key < $1.key }) {
+            guard let read = own.last, !hasEnded(read, of: child) else { continue }
+            if let (event, since) = own.awaited, read < event {
+                if world.now - max(since, calmFrom) > LivenessBook.event {
+                    complain(
+                        .overdue,
+                        "a reader of \(child) has lacked event \(event) for \((world.now - since) / 1_000_000) ms")
+                }
+                continue
+            }
+            let answered = max(world.lives.lastAnswer(of: child), world.calls.lastAnswer(of: child, on: self))
+            feeds[child]?.awaited = (answered, world.now)
+        }
     }
 
     /// At rest, each reader that has read anything has the last event of the surviving history.

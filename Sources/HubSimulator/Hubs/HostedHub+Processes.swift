@@ -81,15 +81,11 @@ extension HostedHub {
             if instance.gate.runningCount == 0, !instance.waiters.isEmpty {
                 complain(.contract, "\(child) leaves a call")
             }
-            if instance.order.cause == .move,
-                instance.life.isStopAsked || isStopped(child) || world.stops.mayHaveStopped(child, since: world.now)
-            {
-                world.liveness?.lateStarts[child] = instance.openSince + Time(Limits.movedRecord)
-            }
             instances[number] = nil
             if places[instance.id] == number { places[instance.id] = nil }
         case .runTurns(let turns): begin(turns, number)
         case .refuse(let turns, let refusal):
+            refuseTimers(turns, of: number)
             for waiter in instances[number]?.take(turns) ?? [] { answer(waiter, .refusal(refusal), instance.id.epoch) }
         case .cancelTurns(let turns): cancel(turns, of: number)
         case .cancelBody: later(.instance(number, .bodyEnded(failure: nil)), after: time(of: instance))

@@ -12,6 +12,7 @@ struct SimulatedRecord {
     /// When its agenda is asked next.
     var wake: Instant?
     let isJournaled: Bool
+    var waitingTimers: [TurnID: KeptTimer] = [:]
 
     mutating func take(_ handed: HandedState?) {
         writer.forgetJournal()
@@ -48,11 +49,12 @@ enum OncePurpose {
 extension HostedHub {
     var wall: WallTime { Int64(clamping: now.wallMilliseconds) * 1_000_000 }
 
-    func makeRecord(for child: Child) -> SimulatedRecord? {
+    func makeRecord(for child: Child, under epoch: Epoch) -> SimulatedRecord? {
         guard world.plan.conditions.hubs.hasRecords, hasCopies, Behaviour(child.kind).handsOver else {
             return nil
         }
         var settings = AgendaSettings()
+        settings.epoch = epoch
         (settings.isSynchronous, settings.events) = (true, EventRetention(count: 40))
         let ofHeir = KeyRetention(count: Limits.keys, digests: Limits.keys)
         settings.isHeir = child.kind == .heir
@@ -61,7 +63,7 @@ extension HostedHub {
         if world.plan.conditions.hubs.hasActivities {
             (settings.activities, settings.kind) = (ActivityLedger.terms, child.kind)
         }
-        var agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
+        var agenda = Agenda(origin: Stamp(time: epoch.stamp.time, incarnation: node.incarnation), settings)
         if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
         let isJournaled = !world.isRecommended || (!child.id.isSystem && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)
         let least = world.isRecommended ? Limits.leastJournalBytes : 12 << 10
@@ -267,21 +269,46 @@ extension HostedHub {
     }
 
     private func fire(_ timer: KeptTimer, in number: UInt64) {
-        let isRun = looks(number) {
-            defer { change(agendaOf: number) { $0.fired(timer, error: nil, began: wall, at: wall) } }
-            if instances[number]?.id.child.isSystem == true { return review(number) }
-            if timer.name == KeptTimer.expiryName { return expire(number) }
-            if timer.call.method == "then" { world.marks.reach(.record(.callBack)) }
-            let call = CallBook.state(in: timer.call.arguments)
-            world.marks.reach(.record(.timer))
-            world.once.timers.insert(call)
-            world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
-            execute(call, in: number, mayOwe: false)
-            if timer.call.method == "done", let state = instances[number]?.state {
-                world.activities.answers[state] = Array(timer.call.arguments.dropFirst(8))
-            }
+        if looks(number, { run(timer, in: number) }) { return }
+        let turn = resident.mintTurn()
+        instances[number]?.record?.waitingTimers[turn] = timer
+        let deadline = now.advanced(by: Limits.callDeadline)
+        guard !resident.isHolding, isOwned,
+            case .waiting? = instances[number]?.gate.arrive(
+                turn, from: .local(hint: .none), chain: [], deadline: deadline, at: now)
+        else { return refuseTimers([turn], of: number) }
+    }
+
+    func refuseTimers(_ turns: [TurnID], of number: UInt64) {
+        for turn in turns {
+            guard let timer = instances[number]?.record?.waitingTimers.removeValue(forKey: turn) else { continue }
+            change(agendaOf: number) { $0.notFired(timer.name, at: now) }
+            wakeAgenda(number, after: 0)
         }
-        if !isRun { change(agendaOf: number) { $0.notFired(timer.name, at: now) } }
+    }
+
+    func fireWaitingTimer(_ turn: TurnID, in number: UInt64) {
+        guard instances[number]?.gate.runs(turn) == true else { return refuseTimers([turn], of: number) }
+        if resident.isHolding { return heldTurns.append(.resumes { $0.fireWaitingTimer(turn, in: number) }) }
+        if let timer = instances[number]?.record?.waitingTimers.removeValue(forKey: turn) { run(timer, in: number) }
+        finish(turn, of: number, for: nil)
+    }
+
+    private func run(_ timer: KeptTimer, in number: UInt64) {
+        defer { change(agendaOf: number) { $0.fired(timer, error: nil, began: wall, at: wall) } }
+        guard instances[number]?.record?.writer.agenda.admit(timer: timer.name) == true else { return }
+        if instances[number]?.id.child.isSystem == true { return review(number) }
+        if timer.name == KeptTimer.expiryName { return expire(number) }
+        if timer.call.method == "then" { world.marks.reach(.record(.callBack)) }
+        let call = CallBook.state(in: timer.call.arguments)
+        world.marks.reach(.record(.timer))
+        world.once.timers.insert(call)
+        world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
+        execute(call, in: number, mayOwe: false)
+        if timer.call.method == "done", let state = instances[number]?.state {
+            world.activities.answers[state] = Array(timer.call.arguments.dropFirst(8))
+        }
+
     }
 
     func ended(_ ongoing: OngoingCall, _ purpose: OncePurpose, _ end: CallBook.End) {

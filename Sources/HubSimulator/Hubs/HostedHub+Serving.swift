@@ -13,8 +13,11 @@ struct HeldCall {
     let mode: CallMode
     let deadline: Instant
     var urgency = Urgency.new
+    var isSentAgain = false
 
-    func demand(at now: Instant) -> Demand { Demand(urgency.ofAttempt(mode), since: now, until: deadline) }
+    func demand(at now: Instant) -> Demand {
+        Demand(urgency.ofAttempt(mode), since: now, until: deadline, place: isSentAgain ? .byDeadline : .last)
+    }
 }
 
 extension ErrorEnvelope.Failure {
@@ -78,6 +81,9 @@ extension HostedHub {
     func begin(_ turns: [Turn], _ number: UInt64) {
         for turn in turns {
             if let waiter = instances[number]?.waiters[turn.id] { run(turn.id, waiter, number) }
+            if instances[number]?.record?.waitingTimers[turn.id] != nil {
+                later(.resumes { $0.fireWaitingTimer(turn.id, in: number) }, after: 0)
+            }
         }
     }
 

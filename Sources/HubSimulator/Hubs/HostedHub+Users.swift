@@ -104,13 +104,6 @@ extension HostedHub {
         guard let began = call.madeAt else { return }
         // A node that shuts down ends its own calls, and a stop from outside refuses those that wait for its process.
         if end != .answered, resident.isLeaving || world.stops.mayHaveStopped(call.child, since: began) { return }
-        if let start = world.liveness?.lateStarts[call.child], start > began, end == .answered,
-            world.now < start + LivenessBook.answer
-        {
-            guard world.now - max(began, world.liveness?.faultsEnd ?? 0) > LivenessBook.answer else { return }
-            let text = "call \(call.number) to \(call.child) is answered after \((world.now - began) / 1_000_000) ms"
-            return complain(.unserved, text, knownAs: .stopAfterMoveDelaysStart)
-        }
         if let fault = world.liveness?.ended(callOf: began, isAnswered: end == .answered, at: world.now) {
             complain(.unserved, "call \(call.number) to \(call.child) \(fault)")
         }

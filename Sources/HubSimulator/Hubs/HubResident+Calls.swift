@@ -76,7 +76,7 @@ extension HubResident {
         hub.arrive(
             HeldCall(
                 hub: hub.id, child: envelope.child, waiter: waiter, mode: envelope.mode, deadline: deadline,
-                urgency: envelope.urgency))
+                urgency: envelope.urgency, isSentAgain: envelope.isSentAgain))
     }
 
     private func cancel(_ stream: UInt64, from peer: NodeName) {

@@ -75,8 +75,6 @@ final class HubWorld {
     /// Receives each line of the trace.
     @exclusivity(unchecked) var reporter: ((Int, String) -> Void)?
     @exclusivity(unchecked) private(set) var complaints: [(rule: Violation.Rule, seat: Int, text: String)] = []
-    /// The first violation by each known bug.
-    var knownBugs: [KnownBug: Violation] = [:]
     /// Whether users and methods do only what a scenario's steps say.
     @exclusivity(unchecked) var isScripted = false
     var scriptedCalls: [Int: UserStep] = [:]
@@ -379,15 +377,6 @@ final class HubWorld {
         trace.bytes.traced(effect)
         if let reporter { reporter(hub.seat, "\(hub.id)   > \(effect.words)") }
         effect.mark(&marks)
-    }
-}
-
-extension HostedHub {
-    /// - Parameter bug: the known bug that explains the violation. With `nil`, the violation ends the run.
-    func complain(_ rule: Violation.Rule, _ text: String, knownAs bug: KnownBug?) {
-        guard let bug else { return complain(rule, text) }
-        guard world.knownBugs[bug] == nil else { return }
-        world.knownBugs[bug] = Violation(rule: rule, time: world.now, seat: seat, text: "\(id): \(text)")
     }
 }
 

@@ -34,6 +34,8 @@ struct LivenessBook {
     static let work: Time = .seconds(12)
     /// How long the entities of a node that alone has lost the database may be away, besides the lease time.
     static let takeover: Time = .seconds(10)
+    /// How long a reader may lack an event whose call was answered.
+    static let event: Time = .seconds(3)
     static let auditInterval: Time = .milliseconds(500)
 
     private(set) var faultsEnd: Time = 0
@@ -51,8 +53,6 @@ struct LivenessBook {
     var openSends: [(call: Int, then: Int?)] = []
     /// When each entity with an expiry was last called.
     var lastCalls: [ChildID: Time] = [:]
-    /// For each entity that has stopped just after a move, when the source forgets that move.
-    var lateStarts: [ChildID: Time] = [:]
 
     init(_ plan: Plan) {
         takeover = plan.nodes > 2 ? Self.takeover + Time(plan.conditions.hubs.leaseTime ?? .zero) : nil
@@ -123,6 +123,7 @@ extension HubWorld {
         }
         auditTimers(on: hub)
         auditSends(on: hub)
+        for hub in hubs(of: hub.id) { hub.auditReaders() }
         for (child, called) in liveness?.lastCalls.sorted(by: { $0.key < $1.key }) ?? [] {
             guard let expiry = expiry(of: child), case let due = called + Time(expiry) * 9 / 8, due < now else {
                 continue

@@ -35,19 +35,6 @@ struct OnceBook {
     /// The timers and call-backs that have fired.
     var timers: Set<Int> = []
 
-    /// The timers and sends that were pending in a merged state, each with the bug that may repeat it.
-    private(set) var revived: [Int: KnownBug] = [:]
-
-    mutating func merged(_ record: LibraryState) {
-        for timer in record.allTimers { revived[CallBook.state(in: timer.call.arguments)] = .mergeRepeatsTimer }
-        for send in record.allSends {
-            for call in [send.call, send.then?.call].compactMap(\.self) {
-                revived[CallBook.state(in: call.arguments)] =
-                    send.isActivity ? .mergeRepeatsActivity : .mergeRepeatsSend
-            }
-        }
-    }
-
     mutating func add(_ debt: Debt, as call: Int) {
         debts[call] = debt
         if debt.maker != debt.receiver { lanes[Lane(debt), default: []].append(call) }
@@ -60,7 +47,7 @@ struct OnceBook {
         let calls = hub.world.calls
         guard hub.world.losesNothing, !hub.world.mayFork else { return }
         if calls.has(state, executed: call) {
-            hub.complain(.twice, "call \(call) takes effect twice", knownAs: revived[call])
+            hub.complain(.twice, "call \(call) takes effect twice")
         }
         guard isSend, let debt = debts[call] else { return }
         // A state that lacks an answered call can never answer, which the ``CallBook`` checks.

@@ -64,8 +64,8 @@ struct StopBook {
             if call >= 0, effects.updateValue(state, forKey: call) != nil, world.losesNothing,
                 world.once.debts[call] != nil || !Self.victims.contains(child)
             {
-                let bug = world.once.revived[call]
-                hub.complain(.twice, "call \(call) to \(child) takes effect again after a stop", knownAs: bug)
+
+                hub.complain(.twice, "call \(call) to \(child) takes effect again after a stop")
             }
             state = before
         }
@@ -77,17 +77,8 @@ struct StopBook {
             guard let debt = hub.world.once.debts[call], debt.madeAt + 2 * OnceBook.patience <= hub.world.now,
                 let fault = fault(of: call, debt, then: then, in: hub.world)
             else { continue }
-            // Without a shared store, a tombstone may meet a second instance, which then skips its saves.
-            let isAnsweredUnsaved =
-                effects[call] == nil && confirmed.contains(call) && hub.world.calls.wasExecuted(call)
-            let unsaved = !saved.contains(debt.increment) ? debt.maker : isAnsweredUnsaved ? debt.receiver : nil
-            let bug = unsaved.flatMap { Self.bug(skippingSaveOf: $0, in: hub.world) }
-            hub.complain(.lost, "send \(call) from \(debt.maker) to \(debt.receiver) \(fault)", knownAs: bug)
+            hub.complain(.lost, "send \(call) from \(debt.maker) to \(debt.receiver) \(fault)")
         }
-    }
-
-    static func bug(skippingSaveOf child: ChildID, in world: HubWorld) -> KnownBug? {
-        world.plan.conditions.hubs.store != .shared && victims.contains(child) ? .stopSkipsSave : nil
     }
 
     /// - Returns: what has yet to happen to a send, or should not have happened.

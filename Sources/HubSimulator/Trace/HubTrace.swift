@@ -49,7 +49,7 @@ extension TraceBytes {
         case .followed(let child, _): text(child.rawValue)
         case .instanceWaits(let instance), .speculationConfirmed(let instance), .instanceLetGo(let instance),
             .stateTaken(let instance), .instanceDefersMoves(let instance, _),
-            .instanceSlept(let instance), .instanceOutranked(let instance, _), .instanceOutdated(let instance),
+            .instanceSlept(let instance), .instanceOutranked(let instance, _), .instanceOutdated(let instance, _),
             .instanceFenced(let instance, _):
             traced(instance)
         case .instanceSealed(let instance, let state):

@@ -46,7 +46,7 @@ extension HubEvent {
         case .instanceEnded(let instance, let reason): "ended: \(instance.words), \(reason.kind)"
         case .instanceOutranked(let instance, let epoch): "outranked: \(instance.words), by \(epoch)"
         case .instanceFenced(let instance, let isEmpty): "fenced: \(instance.words)\(isEmpty ? ", empty" : "")"
-        case .instanceOutdated(let instance): "outdated: \(instance.words)"
+        case .instanceOutdated(let instance, _): "outdated: \(instance.words)"
         case .instanceSlept(let instance): "sleeps: \(instance.words)"
         case .authorityAnswered(let answer): "authority: \(answer.words)"
         case .placed(_, .nodes(let rows)):

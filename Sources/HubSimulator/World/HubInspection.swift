@@ -190,7 +190,7 @@ struct HubInspection {
             hub.complain(.wishes, "\(child) was started, and is \(Self.words(known)) (S8)")
         }
         if let stopped = record.stopped, survives(stopped), known?.desired == .running {
-            hub.complain(.resurrection, "\(child) was stopped, and is \(Self.words(known)) (S9)", knownAs: stopped.bug)
+            hub.complain(.resurrection, "\(child) was stopped, and is \(Self.words(known)) (S9)")
         }
     }
 

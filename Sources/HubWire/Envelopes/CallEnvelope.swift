@@ -23,6 +23,11 @@ package struct CallEnvelope: Equatable, Sendable {
         get { max(Urgency(rawValue: flags >> 1 & 7) ?? .new, chain.isEmpty ? once?.urgency ?? .new : .begun) }
         set { flags = flags & ~14 | newValue.rawValue << 1 }
     }
+    /// One bit of the flags: this is not the call's first attempt.
+    package var isSentAgain: Bool {
+        get { flags & 16 != 0 }
+        set { flags = flags & ~16 | (newValue ? 16 : 0) }
+    }
     /// The caller's tracing context, if any. Nodes without tracing support skip it.
     package var trace: [UInt8] = []
     private static var traceField: UInt64 { 2 }

@@ -43,6 +43,15 @@ package struct Parcel: Codable, Sendable {
         try ValueDecoder().decode([Parcel].self, from: call.arguments).flatMap { try changes(in: $0.bytes) }
     }
 
+    /// A parcel that may have arrived before. Its dead letters may have been retried since, so a retry needs force.
+    static func repeating(_ send: KeptSend) throws -> KeptSend {
+        var send = send
+        var parcels = try ValueDecoder().decode([Parcel].self, from: send.call.arguments)
+        for index in parcels.indices { parcels[index].isReported = true }
+        send.call.arguments = try ValueEncoder().encode(parcels)
+        return send
+    }
+
     /// The send itself, or those that it carries to a system process.
     fileprivate static func sends(in send: KeptSend) -> [KeptSend] {
         guard send.receiver.kind.isSystem, let carried = try? changes(in: send.call) else { return [send] }

@@ -142,13 +142,24 @@ package struct RecordWriter: Sendable {
     /// - Parameters:
     ///   - merged: the process's own state, as its kind has merged it.
     ///   - states: the winner, and then the others.
-    package static func merge(_ states: [HandedState], as merged: RecordContents.Encoded, with gate: GateCopy)
+    package static func merge(
+        _ states: [HandedState], as merged: RecordContents.Encoded, after fork: LibraryState.Fork?, with gate: GateCopy
+    )
         throws -> HandedState
     {
         var (library, initialTimers) = (nil as LibraryState?, [String]())
         for state in states {
             let other = try RecordContents(state).library
-            if library == nil { library = other } else { library?.merge(other) }
+            var fork = fork
+            fork?.apartSince = states[0].lineage.flatMap { state.lineage?.apart(from: $0) }
+            for send in library?.merge(other, after: fork) ?? [] {
+                if send.receiver.kind.isSystem {
+                    library?.apply(.send(try Parcel.repeating(send)))
+                } else {
+                    library?.giveUp(doubtful: send)
+                }
+            }
+            if library == nil { library = other }
             initialTimers += state.initialTimers.filter { !initialTimers.contains($0) }
         }
         var agenda = Agenda(origin: .zero, AgendaSettings())

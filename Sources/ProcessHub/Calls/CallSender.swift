@@ -224,7 +224,7 @@ extension CallSender {
         if !call.isCast {
             pending.insert(Pending.Sending(call: call, number: sending, carrier: connection), as: stream)
         }
-        switch write(call, mode, stream, to: connection) {
+        switch write(call, mode, sending, stream, to: connection) {
         case .queued:
             if call.isCast { concludeCast(call, mode, sending) } else { checkSent(call, stream, connection) }
             return .none
@@ -254,7 +254,7 @@ extension CallSender {
     }
 
     private func write(
-        _ call: RemoteCall, _ mode: CallMode, _ stream: UInt64, to connection: PeerConnection
+        _ call: RemoteCall, _ mode: CallMode, _ sending: UInt32, _ stream: UInt64, to connection: PeerConnection
     ) -> SendResult {
         let now = Clock.elapsed()
         let (request, remaining) = (call.request, now.duration(to: call.deadline))
@@ -274,6 +274,7 @@ extension CallSender {
             envelope.chain = call.chain
             envelope.urgency = call.demand?.urgency(at: now) ?? .begun
             envelope.once = call.once
+            envelope.isSentAgain = sending > 1
             envelope.oldestOpen = call.oldestOpen
             envelope.trace = call.trace.bytes
             do {
@@ -302,7 +303,7 @@ extension CallSender {
         let order = CallOrder(
             request: call.request, mode: mode, chain: call.chain, deadline: call.deadline, arguments: call.arguments,
             trace: call.trace, oldestOpen: call.oldestOpen, once: call.once,
-            urgency: call.demand?.urgency(at: now) ?? .begun, arrival: now)
+            urgency: call.demand?.urgency(at: now) ?? .begun, arrival: now, isSentAgain: sending > 1)
         let arrival = WireCall(
             origin: .loopback, stream: stream, wantsAnswer: !call.isCast, instance: instance, method: call.method,
             order: order, turn: mintTurn())

@@ -48,7 +48,7 @@ final class CallServer: NodePart, Sendable {
             request: envelope.request, mode: envelope.mode, chain: wantsAnswer ? envelope.chain : [],
             deadline: now.advanced(by: .nanoseconds(envelope.remainingNanoseconds)), arguments: arguments,
             trace: CallTrace(bytes: envelope.trace), oldestOpen: envelope.oldestOpen, once: envelope.once,
-            urgency: envelope.urgency, arrival: now)
+            urgency: envelope.urgency, arrival: now, isSentAgain: envelope.isSentAgain)
         switch find(id, named) {
         case .success(let (instance, method)):
             let call = WireCall(

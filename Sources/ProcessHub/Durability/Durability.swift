@@ -348,7 +348,7 @@ extension Durability {
             callbacks.post(.instanceFenced(instance, isEmpty: isEmpty))
             state.withLock { $0.fences.removeValue(forKey: instance.child) }?.open()
         case .outranked(let instance, let epoch): callbacks.post(.instanceOutranked(instance, by: epoch))
-        case .outdated(let instance): callbacks.post(.instanceOutdated(instance))
+        case .outdated(let instance, let isErased): callbacks.post(.instanceOutdated(instance, isErased: isErased))
         case .wake(let child): state.withLock { $0.wake }?(child)
         case .recovered(let ticket, let recovery): answer(ticket, .recovered(recovery))
         case .labelled(let ticket, let state): answer(ticket, .labelled(state))
@@ -375,8 +375,11 @@ extension Durability {
                 var states: [HandedState] = []
                 for state in [mine] + theirs {
                     states.append(try await self.instances.flattened(state, of: child, in: self.hub))
+                    states[states.count - 1].lineage = state.lineage
                 }
-                return try handover?.resolve(states[0], Array(states.dropFirst()), codec)
+                let fork = LibraryState.Fork(
+                    of: Receiver(child.id, of: self.hub, kind: child.kind), at: self.calls.wall)
+                return try handover?.resolve(states[0], Array(states.dropFirst()), fork, codec)
             }
             self.post(.merged(number, try? merged.get()))
         }

@@ -102,7 +102,8 @@ extension Instances {
             case .success(let mine) = await inTime({ try await self.takeState(of: instance).get().taken(with: gate) })
         else { return "the surviving instance gave none" }
         let failure = await inTime(.merging, of: instance) { [codec = calls.stateCodec] in
-            if let state = try handover.resolve(mine, [theirs], codec) {
+            // Only instances without copies merge here, and the second of those has begun empty.
+            if let state = try handover.resolve(mine, [theirs], nil, codec) {
                 try await handover.give(state, instance.actor, codec)
             }
         }

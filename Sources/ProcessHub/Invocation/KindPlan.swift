@@ -147,7 +147,7 @@ struct HandoverPlan: Sendable {
     /// Whether the kind merges states, as tried with this one.
     let merges: @Sendable (HandedState, Codec) throws -> Bool
     /// Merges states that fork from the first into it; returns `nil` if the kind does not merge states.
-    let resolve: @Sendable (HandedState, [HandedState], Codec) throws -> HandedState?
+    let resolve: @Sendable (HandedState, [HandedState], LibraryState.Fork?, Codec) throws -> HandedState?
 }
 
 /// What a kind says about the library's part of its state.

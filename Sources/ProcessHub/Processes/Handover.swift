@@ -137,7 +137,7 @@ extension Handover {
                 return try await entity.takeState(ofEntity: process, with: codec)
             }, give: { try await giveState($0, to: $1, with: $2) },
             comparable: { await comparableState(of: $0, with: $1) }, merges: { try merges($0, with: $1) },
-            resolve: { try resolve($0, $1, with: $2) })
+            resolve: { try resolve($0, $1, after: $2, with: $3) })
     }
 
     private static func comparableState(of process: any DistributedActor, with codec: Codec) async -> [UInt8]? {
@@ -265,8 +265,9 @@ extension Handover {
     /// Merges states that fork from `mine` into it, without an instance.
     ///
     /// - Returns: `nil` if the kind merges no states.
-    private static func resolve(_ mine: HandedState, _ theirs: [HandedState], with codec: Codec) throws -> HandedState?
-    {
+    private static func resolve(
+        _ mine: HandedState, _ theirs: [HandedState], after fork: LibraryState.Fork?, with codec: Codec
+    ) throws -> HandedState? {
         let trial = ConflictTrial()
         var state = try decode(mine, with: codec)
         for other in theirs {
@@ -275,7 +276,7 @@ extension Handover {
             if trial.keepsMine { return nil }
         }
         let merged = (UInt64(stateVersion), try codec.encode(state))
-        return try RecordWriter.merge([mine] + theirs, as: merged, with: mine.gate)
+        return try RecordWriter.merge([mine] + theirs, as: merged, after: fork, with: mine.gate)
     }
 
     /// The state must have no journal; see ``Instances/flattened(_:of:in:)``.

@@ -115,7 +115,7 @@ extension Records {
         }
     }
 
-    /// A node that is gone may have published unseen.
+    /// A node that is gone, or was, may have published unseen.
     func readStoredEventsAgain() {
         for feed in state.withLock({ Array($0.feeds.current.values) }) {
             change(feed) { $0.feed.readStoreAgain(at: Clock.elapsed()) }
@@ -152,7 +152,10 @@ extension Records {
         }
         for (feed, end) in changed {
             if case .sleeps = end { change(feed) { $0.feed.slept(at: Clock.elapsed()) } }
-            if case .stopped = end { change(feed) { $0.feed.stopped(at: Clock.elapsed()) } } else { look(at: feed) }
+            if case .stopped(let stop) = end {
+                change(feed) { $0.feed.stopped(upTo: stop?.stamp, at: Clock.elapsed()) }
+            }
+            look(at: feed)
         }
     }
 
@@ -208,11 +211,20 @@ extension Records {
         }
     }
 
+    /// The feed asks again if this fails.
+    private func askCopies(for feed: FeedDriver, since: Instant) async throws {
+        let copy = try await savedCopy(of: feed.child, orTombstone: true, within: Limits.callDeadline)
+        let log = copy.flatMap { try? RecordContents($0.state).library.events } ?? EventLog()
+        change(feed) { $0.feed.copiesHave(log, stop: copy?.lastStop, since: since, at: Clock.elapsed()) }
+    }
+
     private func perform(_ action: Feed.Action, for feed: FeedDriver) {
         switch action {
         case .follow(let follow, let node): send(.follow(feed.child, follow), to: node)
         case .followEverywhere(let follow):
             for node in callbacks?.members() ?? [] { send(.follow(feed.child, follow), to: node) }
+        case .askCopies(let since):
+            Task.detached { try? await self.askCopies(for: feed, since: since) }
         case .lookUp(let request):
             // The feed asks again if the lookup fails.
             callbacks?.lookUp(feed.child) { result in

@@ -44,9 +44,13 @@ extension Records {
         }
     }
 
-    func savedCopy(of child: ChildID, within time: Duration) async throws(HubError) -> FoundCopy? {
+    func savedCopy(of child: ChildID, orTombstone: Bool = false, within time: Duration) async throws(HubError)
+        -> FoundCopy?
+    {
         guard keepsStates, let durability = callbacks?.durability else { return nil }
-        switch await calls.deadlines.within(time, { await durability.find { .lookupAsked($0, child) } }) {
+        switch await calls.deadlines.within(
+            time, { await durability.find { .lookupAsked($0, child, orTombstone: orTombstone) } })
+        {
         case .success(.found(let copy))?: return copy
         case .success(.unreachable(let why))?:
             throw HubError(.notStored, "\(child) cannot be read: \(why)", outcome: .unknown)

@@ -154,11 +154,13 @@ extension ProcessRecord {
 
     /// - Parameter isFirst: no snapshot of the instance has been asked for yet.
     func begin(_ instance: Instance, isFirst: Bool) {
+        let epoch = instance.epoch
         state.withLock { state in
             guard case .made = state.phase, let keeper = instance.owner.records else { return }
             state.agenda.settings.hasCopies = instance.copies?.hasState == true
             state.agenda.settings.isSynchronous = instance.copies?.isSynchronous == true
             state.agenda.settings.activities = keeper.activityTerms
+            state.agenda.settings.epoch = epoch
             (state.home, state.instance) = (
                 (ProcessID(hub: instance.owner.shownHub, child: instance.child), keeper), instance
             )

@@ -57,7 +57,8 @@ final class WireCall: TurnTask {
         trace = order.trace
         // The sender of a cast would not hear of a refusal.
         demand = Demand(
-            wantsAnswer ? order.urgency.ofAttempt(order.mode) : .begun, since: order.arrival, until: order.deadline)
+            wantsAnswer ? order.urgency.ofAttempt(order.mode) : .begun, since: order.arrival, until: order.deadline,
+            place: !wantsAnswer ? .ofCast : order.isSentAgain ? .byDeadline : .last)
         once = order.once
         self.turn = turn
     }
@@ -135,4 +136,5 @@ struct CallOrder: Sendable {
     var once: Once?
     var urgency = Urgency.begun
     var arrival = Instant.zero
+    var isSentAgain = false
 }

@@ -207,7 +207,7 @@ struct Duel {
             case .continueWork: steps.append((node, .event(.workContinued)))
             case .snapshot(let flow): steps.append((node, .snapshot(flow)))
             case .merge(let number, _, _, _): steps.append((node, .event(.merged(number, nil))))
-            case .outranked(let instance, _), .outdated(let instance):
+            case .outranked(let instance, _), .outdated(let instance, _):
                 if let flow = instances.first(where: { $0.value.epoch == instance.epoch })?.key {
                     steps.append((node, .end(flow)))
                 }

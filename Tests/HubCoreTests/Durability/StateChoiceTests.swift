@@ -37,6 +37,35 @@ struct StateChoiceTests {
         #expect(choice.losers.isEmpty)
     }
 
+    @Test("the copy of a silent keeper stays an ancestor through many guesses, and is forgotten once it is replaced")
+    func oldCopy() {
+        let old = state(2, turns: 1)
+        var last = old
+        for time: UInt64 in 3...60 { last = state(time, turns: time, in: lineage(time, from: [last], silent: 2)) }
+        #expect(StateChoice(among: [old, last]).losers.isEmpty)
+        #expect(lineage(61, from: [last], silent: 0).earlier.count == Limits.earlierLineages)
+    }
+
+    @Test(
+        "a state that could not be saved neither wins against a shared store nor forks from it",
+        arguments: [2, 9] as [UInt64])
+    func unsaved(time: UInt64) {
+        var branch = Lineage(
+            Lineage.ID(Self.epoch(time).stamp, number: 1, copies: 1), era: .zero, earlier: [state(2, turns: 2).mark])
+        branch.confirmed = state(2, turns: 1).mark
+        let own = state(time, turns: 10, in: branch)
+        let choice = StateChoice(among: [state(3, turns: 3)], own: own, answersFromStore: true)
+        #expect(choice.winner == state(3, turns: 3) && choice.losers.isEmpty)
+        #expect(StateChoice(among: [state(2, turns: 1)], own: own, answersFromStore: true).winner == own)
+    }
+
+    @Test("only an instance that the other history never went on from is apart")
+    func apart() {
+        let guess = lineage(3, from: [state(2, turns: 5)], silent: 2)
+        #expect(guess.apart(from: Self.main) == Self.epoch(3).stamp)
+        #expect(Self.main.apart(from: guess) == nil)
+    }
+
     @Test("a complete fence continues the line, and so covers a write that was never acknowledged")
     func complete() {
         let next = state(3, turns: 6, in: lineage(3, from: [state(2, turns: 5)], silent: 1))

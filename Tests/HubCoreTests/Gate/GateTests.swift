@@ -42,6 +42,21 @@ extension Ended {
 
 @Suite("Gate: turns")
 struct GateTurnTests {
+    @Test("a call that is sent again goes before those with later deadlines, but never before a cast")
+    func sentAgain() {
+        var gate = Gate(epoch: epoch(1), concurrent: true, held: true)
+        let calls: [(seconds: Int, place: Demand.Place)] = [
+            (9, .last), (9, .ofCast), (5, .last), (4, .last), (2, .byDeadline), (3, .byDeadline),
+        ]
+        for (number, call) in zip(UInt64(1)..., calls) {
+            let demand = Demand(
+                .new, since: .zero, until: Instant.zero.advanced(by: .seconds(call.seconds)), place: call.place)
+            #expect(
+                gate.arrive(turn(number), from: .local(hint: .none), chain: [], demand: demand, at: .zero) == .waiting)
+        }
+        #expect(gate.open().map(\.id) == [1, 2, 5, 6, 3, 4].map(turn))
+    }
+
     @Test("a local call runs at once, with no call queued behind it")
     func localCall() {
         var gate = Gate(epoch: epoch(1))

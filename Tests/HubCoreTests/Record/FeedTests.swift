@@ -17,11 +17,11 @@ struct FeedTests {
         #expect(!feed.awaitsStore && feed.host == "b" && feed.cursor(of: reader) == EventLog().end)
     }
 
-    @Test("after a broken link, a shared store is read again", arguments: [true, false])
+    @Test("after a broken link, the store is read again", arguments: [true, false])
     func relinked(isStoreShared: Bool) {
         var feed = Feed(id: 1, .store, isStoreShared: isStoreShared)
         feed.linked("b", at: .zero)
-        #expect(feed.takeActions().actions == (isStoreShared ? [.lookUp(request: 1)] : []))
+        #expect(feed.takeActions().actions == [.lookUp(request: 1)])
     }
 
     @Test("the store is read once more, for a wake and a sleep between a new link and the meeting of its nodes")
@@ -84,6 +84,62 @@ struct FeedTests {
 
         feed.moved(to: .store, at: now)
         feed.found(EventLog(), for: 3, at: now)
-        #expect(readTwice() == [.waits, .rewound(cursor)])
+        #expect(readTwice() == [.waits, .waits])
+        feed.copiesHave(EventLog(), stop: nil, since: now, at: now)
+        #expect(feed.read(reader, at: now) == .rewound(cursor))
+    }
+
+    private func stamp(_ second: UInt64) -> Stamp { Stamp(erasingUpTo: ((1_700_000_000 + second) * 1_000) << 16) }
+
+    /// The events of an instance that began in this second.
+    private func log(from second: UInt64, count: Int) -> EventLog {
+        var log = EventLog()
+        for _ in 0..<count {
+            log.append(LoggedEvent([1], history: EventCursor.history(of: stamp(second), in: Epoch(stamp(second)))))
+        }
+        return log
+    }
+
+    /// Its only reader has the number 1, and has read two events from second 5.
+    private func feedWithReader(isStoreShared: Bool = true) -> Feed {
+        var feed = Feed(id: 1, .store, isStoreShared: isStoreShared)
+        let reader = feed.addReader(after: .start, at: .zero)
+        feed.found(log(from: 5, count: 2), for: 1, at: .zero)
+        #expect(feed.read(reader, at: .zero) == .events(log(from: 5, count: 2)))
+        return feed
+    }
+
+    @Test(
+        "a reader that finds another history ends if its process was stopped, and has lost events if not",
+        arguments: [4, 5] as [UInt64])
+    func missedStop(second: UInt64) {
+        var feed = feedWithReader()
+        let next = log(from: 9, count: 3)
+        feed.slept(at: .zero)
+        for request: UInt64 in 2...3 {
+            feed.found(next, for: request, at: .zero)
+            #expect(feed.read(1, at: .zero) == .waits)
+        }
+        #expect(feed.takeActions().actions.last == .askCopies(since: .zero))
+        feed.copiesHave(next, stop: stamp(second), since: .zero, at: .zero)
+        let later = Instant.zero.advanced(by: Limits.cursorRetry)
+        feed.timePassed(at: later)
+        #expect(feed.read(1, at: later) == (second == 5 ? .ended : .rewound(log(from: 5, count: 2).end)))
+    }
+
+    @Test("a late tombstone of an earlier process ends no reader", arguments: [4, 5] as [UInt64])
+    func lateTombstone(second: UInt64) {
+        var feed = feedWithReader()
+        feed.stopped(upTo: stamp(second), at: .zero)
+        #expect(feed.isStopped == (second == 5))
+    }
+
+    @Test("directories that lack the last events take none away")
+    func olderDirectory() {
+        var feed = feedWithReader(isStoreShared: false)
+        feed.linked("b", at: .zero)
+        let late = feed.addReader(after: nil, at: .zero)
+        feed.found(log(from: 5, count: 1), for: 3, at: .zero)
+        #expect(feed.cursor(of: late) == log(from: 5, count: 2).end)
     }
 }

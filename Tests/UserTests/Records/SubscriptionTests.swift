@@ -73,6 +73,29 @@ struct SubscriptionTests {
         }
     }
 
+    @Test(
+        "a reader that has missed a stop and the next start ends",
+        arguments: FullRun.cases([Keeping.sharedStore, .directories]))
+    func unseenStop(keeping: Keeping) async throws {
+        try await withTestCluster(store: keeping == .sharedStore ? .shared : .perNode) {
+            $0.processes = [Ticker.self]
+            $0.partition = .majority
+        } body: { cluster in
+            let ticker = try cluster.hub.process("t", as: Ticker.self, orStart: .init(), idle: .seconds(10))
+            try await ticker.tell(1)
+            try await cluster.advance(by: .seconds(60))
+            let away = cluster.nodes[0]
+            var events = try cluster.hub(on: away).process("t", as: Ticker.self).events(after: .start)
+                .makeAsyncIterator()
+            #expect(try await events.next()?.value == 1)
+            try await cluster.partition([away])
+            try await cluster.hub.stop("t")
+            for number in 2...3 { try await ticker.tell(number) }
+            try await cluster.heal()
+            #expect(try await events.next()?.value == nil)
+        }
+    }
+
     @Test("a cursor resumes from its text, unless the log has passed it")
     func cursors() async throws {
         try await Keeping.replicas.run([Ticker.self]) { cluster in
