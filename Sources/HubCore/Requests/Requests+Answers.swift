@@ -21,7 +21,7 @@ extension Requests {
                     let child = operation.id(chunk: chunk, place: item.place)
                     hub.step.announce(.erased(StoppedChild(child, at: stamp, kind: nil)))
                 }
-                unseen.append(UnseenItem(operation: number, chunk: chunk, place: item.place))
+                unseen.append(UnseenItem(operation: number, chunk: chunk, place: item.place, since: hub.now))
             case .outdated(let stamp):
                 guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions) else { continue }
                 if !operation.hasAsked(chunk, above: stamp) { isOutdated = true }
@@ -78,7 +78,7 @@ extension Requests {
             let idle = operation.work.idleTime(at: operation.index(chunk: item.chunk, place: item.place))
             guard
                 shows(outcome, stamp, of: child, askedAt: operation.stamp, &hub)
-                    || mayHaveSlept(after: idle, since: stamp, &hub)
+                    || mayHaveSlept(item, after: idle, since: stamp, &hub)
             else {
                 awaited[child, default: []].append(item)
                 continue
@@ -90,9 +90,13 @@ extension Requests {
     }
 
     /// Whether a started child may be asleep again. Registries do not exchange sleeps, so its entry may never come.
-    private func mayHaveSlept(after idle: Duration?, since start: Stamp, _ hub: inout HubContext) -> Bool {
-        guard let idle, hub.isConfirmed() else { return false }
-        return hub.registry.mint(at: hub.now).isLate(for: start, by: max(idle, Limits.operationRetry))
+    private func mayHaveSlept(_ item: UnseenItem, after idle: Duration?, since start: Stamp, _ hub: inout HubContext)
+        -> Bool
+    {
+        guard let idle, item.since.duration(to: hub.now) >= Limits.operationRetry * 2 * max(1, hub.settings.distance),
+            hub.isConfirmed()
+        else { return false }
+        return hub.registry.mint(at: hub.now).isLate(for: start, by: idle)
     }
 
     /// Whether this node's readers see the outcome or a later state.

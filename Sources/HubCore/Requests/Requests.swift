@@ -14,4 +14,6 @@ struct UnseenItem: Equatable, Sendable {
     var operation: UInt64
     var chunk: UInt32
     var place: UInt8
+    /// When the answer came.
+    var since: Instant
 }
