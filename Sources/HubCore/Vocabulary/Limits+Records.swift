@@ -39,6 +39,12 @@ extension Limits {
     /// The pause between two passes that tidy the index, and how many states such a pass reads at once.
     package static let tidyPause: ClosedRange<Duration> = .seconds(60) ... .seconds(86_400)
     package static let tidiedHints = 64
+    /// The pauses between the wakes of a sleeper whose start fails, and between two looks at one whose kind no member
+    /// runs. A change of the members ends both.
+    package static let failedWakePause: ClosedRange<Duration> = .seconds(1) ... .seconds(30)
+    package static let absentKindPause: Duration = .seconds(300)
+    /// The hints for which a node remembers such a pause. Further ones are visited in each sweep.
+    package static let pausedHints = 100_000
     /// How long a hint waits for its state.
     package static let strayHintTime: Duration = .seconds(86_400)
 
@@ -57,6 +63,10 @@ extension Limits {
     package static let timerLoop = 20
     /// The missed ticks of a calendar that are counted one by one. Further ones are estimated.
     package static let countedTicks = 1_000
+    /// The most by which new rules for a time zone are expected to move a time of day.
+    package static let zoneShift: Duration = .seconds(3 * 3_600)
+    /// How long the system's rules for a time zone are used before they are read again.
+    package static let zoneRulesAge: Duration = .seconds(600)
 
     // MARK: Sends
 
@@ -74,6 +84,9 @@ extension Limits {
     /// How long a receiver may be out of reach, and the pauses between attempts.
     package static let sendPatience: Duration = .seconds(86_400)
     package static let sendPause: ClosedRange<Duration> = .milliseconds(25) ... .seconds(2)
+    /// How often a send misses its receiver before a test cluster counts as settled without it. Those pauses outlast a
+    /// failed wake.
+    package static let awaitedMisses = 7
     /// The attempts for a receiver that does not exist. Its start may not have reached this node.
     package static let sendsToStranger = 7
     /// How long a receiver remembers a sender that never says it may forget, and from how many on it looks for those.

@@ -39,12 +39,13 @@ extension HubProcess {
 
     /// Has the process call one of its own methods whenever the clocks of a time zone match some date components.
     ///
-    /// It fires once on the days on which the clocks change. See <doc:Timers>.
+    /// A time of day fires once on the days on which the clocks change. See <doc:Timers>.
     ///
     /// - Parameters:
     ///   - name: a timer of this name is replaced.
-    ///   - components: of the Gregorian calendar. Smaller units than those given are 0.
-    ///   - zone: whose clocks must match.
+    ///   - components: of the Gregorian calendar. Smaller units than those given are 0. A negative `day` or
+    ///     `weekdayOrdinal` counts from the end of the month, so -1 is the last.
+    ///   - zone: whose clocks must match, by the system's rules for it.
     ///   - deadline: how long the method may run; by default, the node's call deadline.
     ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
     /// - Throws: ``HubError`` as other timers do, or if a component is out of range or no time to come matches.
@@ -52,7 +53,9 @@ extension HubProcess {
         _ name: String, every components: DateComponents, in zone: TimeZone, deadline: Duration? = nil,
         _ call: @Sendable (Self) async throws -> T
     ) async throws {
-        let (first, period, rule) = try CalendarRule(components, in: zone).timing(after: actorSystem.calls.wall)
+        let rules = ZoneRules(zone)
+        rules.warnOfDifference(after: actorSystem.calls.wall, in: actorSystem.calls.logger)
+        let (first, period, rule) = try CalendarRule(components, in: rules).timing(after: actorSystem.calls.wall)
         try await schedule(name, at: first, every: period, deadline: deadline, isAligned: true, calendar: rule, call)
     }
 

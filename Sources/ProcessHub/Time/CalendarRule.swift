@@ -7,26 +7,29 @@ internal import HubWire
 /// The times at which the clocks of a time zone match some date components.
 ///
 /// It searches the *local* time, in which every day has 24 hours, and then finds the instant. So a change of the clocks
-/// neither repeats nor drops a tick.
+/// neither repeats nor drops a time of day. A rule for each hour or minute goes on through such a change.
 struct CalendarRule: Sendable {
     /// A timer stores this.
     private struct Form: Codable {
         var zone: String
         /// In the order of ``CalendarRule/units``.
-        var values: [Int?]
+        var values: [Int?]?
+        /// Takes the place of `values` if one is negative. Release 1.2.0 would find no match for that, and end the timer.
+        /// It cannot decode this form, and so goes on by the period.
+        var valuesFromEnd: [Int?]?
     }
 
     private static let units: [(unit: Calendar.Component, range: ClosedRange<Int>)] = [
-        (.year, 1970...2250), (.month, 1...12), (.day, 1...31), (.weekday, 1...7), (.weekdayOrdinal, 1...5),
+        (.year, 1970...2250), (.month, 1...12), (.day, -31...31), (.weekday, 1...7), (.weekdayOrdinal, -5...5),
         (.hour, 0...23), (.minute, 0...59), (.second, 0...59),
     ]
     private static let day: TimeInterval = 86_400
 
-    private let zone: TimeZone
+    let zone: ZoneRules
     private var components = DateComponents()
 
     /// The units below the largest one that is given default to their start, such as minute 0.
-    init(_ given: DateComponents, in zone: TimeZone) throws(HubError) {
+    init(_ given: DateComponents, in zone: ZoneRules) throws(HubError) {
         self.init(Self.units.map { given.value(for: $0.unit) }, in: zone)
         let others = [
             given.nanosecond, given.quarter, given.weekOfMonth, given.weekOfYear, given.yearForWeekOfYear,
@@ -42,7 +45,10 @@ struct CalendarRule: Sendable {
         for (unit, range) in Self.units where !range.contains(given.value(for: unit) ?? range.lowerBound) {
             throw Self.refusal("its \(unit) must be from \(range.lowerBound) to \(range.upperBound)")
         }
-        guard given.timeZone ?? zone == zone else { throw Self.refusal("it names two time zones") }
+        guard given.day != 0, given.weekdayOrdinal != 0 else {
+            throw Self.refusal("a day or a weekdayOrdinal counts from 1, or from -1 for the last of the month")
+        }
+        guard given.timeZone ?? zone.zone == zone.zone else { throw Self.refusal("it names two time zones") }
         let hasDay = (given.day ?? given.weekday ?? given.weekdayOrdinal) != nil
         if !hasDay, given.year != nil { components.month = given.month ?? 1 }
         if !hasDay, components.month != nil { components.day = 1 }
@@ -51,7 +57,7 @@ struct CalendarRule: Sendable {
         components.second = given.second ?? 0
     }
 
-    private init(_ values: [Int?], in zone: TimeZone) {
+    private init(_ values: [Int?], in zone: ZoneRules) {
         self.zone = zone
         for ((unit, _), value) in zip(Self.units, values) { components.setValue(value, for: unit) }
     }
@@ -62,43 +68,52 @@ struct CalendarRule: Sendable {
 
     /// What a timer keeps: its first tick, the period that a release without calendars goes on with, and this rule.
     func timing(after wall: WallTime) throws(HubError) -> (first: WallTime, period: Duration?, bytes: [UInt8]) {
-        let ticks = Array(sequence(first: wall, next: tick(after:)).dropFirst().prefix(4))
-        let form = Form(zone: zone.identifier, values: Self.units.map { components.value(for: $0.unit) })
+        let values = Self.units.map { components.value(for: $0.unit) }
+        let isFromEnd = values.contains { $0 ?? 0 < 0 }
+        let ticks = Array(sequence(first: wall, next: tick(after:)).dropFirst().prefix(isFromEnd ? 13 : 4))
+        let form = Form(
+            zone: zone.zone.identifier, values: isFromEnd ? nil : values, valuesFromEnd: isFromEnd ? values : nil)
         guard let first = ticks.first, let bytes = try? ValueEncoder().encode(form) else {
             throw Self.refusal("no time to come matches them")
         }
-        // The middle one is not that of a change of the clocks.
+        // The middle one is not that of a change of the clocks. The longest keeps a month's end from firing twice.
         let gaps = zip(ticks.dropFirst(), ticks).map { $0 - $1 }.sorted()
-        return (first, gaps.isEmpty ? nil : .nanoseconds(gaps[gaps.count / 2]), bytes)
+        return (first, gaps.isEmpty ? nil : .nanoseconds(gaps[isFromEnd ? gaps.count - 1 : gaps.count / 2]), bytes)
     }
 
     /// How many later ticks of a timer that is due have passed too, and the first one of a calendar that has not.
     static func ticks(of timer: KeptTimer, at wall: WallTime) -> (missed: Int, next: WallTime?) {
         if timer.calendar.isEmpty { return (timer.missedTicks(at: wall), nil) }
         guard let form = try? ValueDecoder().decode(Form.self, from: timer.calendar),
-            let zone = TimeZone(identifier: form.zone)
+            let values = form.values ?? form.valuesFromEnd, let zone = TimeZone(identifier: form.zone)
         else {
             // This node does not know the zone.
             let missed = timer.missedTicks(at: wall)
             return (missed, timer.period.map { timer.due.later(by: $0 * (missed + 1)) })
         }
-        let rule = CalendarRule(form.values, in: zone)
+        return CalendarRule(values, in: ZoneRules(zone)).ticks(of: timer, at: wall)
+    }
+
+    func ticks(of timer: KeptTimer, at wall: WallTime) -> (missed: Int, next: WallTime?) {
         var (counted, missed) = (timer, 0)
+        // Other rules for the zone may have made it due a little before the time of day, which must not fire again.
+        if components.hour != nil { counted.due = timer.due.later(by: Limits.zoneShift) }
         while missed < Limits.countedTicks {
-            let next = rule.tick(after: counted.due)
+            let next = tick(after: counted.due)
             guard let next, next <= wall else { return (missed, next) }
             (counted.due, missed) = (next, missed + 1)
         }
-        return (missed + counted.missedTicks(at: wall), rule.tick(after: wall))
+        return (missed + counted.missedTicks(at: wall), tick(after: wall))
     }
 
     func tick(after wall: WallTime) -> WallTime? {
-        var calendar = Calendar(identifier: .gregorian)
-        calendar.timeZone = .gmt
         let after = TimeInterval(wall / 1_000_000_000)
+        if components.hour == nil {
+            return frequentTick(after: after).map { Duration.seconds(Int64($0)).wholeNanoseconds }
+        }
         // A time that the clocks have skipped may still be to come.
         var local = after + min(offset(at: after), offset(at: after - Self.day))
-        while let next = nextMatch(after: local, in: calendar) {
+        while let next = nextMatch(after: local) {
             local = next
             if case let time = instant(of: local), time > after {
                 return Duration.seconds(Int64(time)).wholeNanoseconds
@@ -107,25 +122,39 @@ struct CalendarRule: Sendable {
         return nil
     }
 
+    /// The next tick of a rule for each hour or minute, by the clocks before a change or by those after it.
+    private func frequentTick(after time: TimeInterval) -> TimeInterval? {
+        let period: TimeInterval = components.minute == nil ? 60 : 3_600
+        let phase = TimeInterval((components.minute ?? 0) * 60 + (components.second ?? 0))
+        return [offset(at: time), offset(at: time + 2 * period)].compactMap { shift in
+            let last = ((time + shift - phase) / period).rounded(.down) * period + phase - shift
+            return [last + period, last + 2 * period].first { offset(at: $0) == shift }
+        }.min()
+    }
+
     /// Walks the days, which costs little and needs no policy for a day that a month lacks.
-    private func nextMatch(after local: TimeInterval, in calendar: Calendar) -> TimeInterval? {
+    private func nextMatch(after local: TimeInterval) -> TimeInterval? {
+        let calendar = Calendar.universal
+        let minutes = (components.hour ?? 0) * 60 + (components.minute ?? 0)
+        let time = TimeInterval(minutes * 60 + (components.second ?? 0))
         let january = components.year.flatMap { calendar.date(from: DateComponents(year: $0))?.timeIntervalSince1970 }
         let first = max((local / Self.day).rounded(.down) * Self.day, january ?? 0)
         // A date falls on each weekday within 40 years, even the 29th of February.
         for start in stride(from: first, to: first + Self.day * 366 * (january == nil ? 40 : 1), by: Self.day) {
-            let date = Date(timeIntervalSince1970: start)
-            let isMatch = Self.units.prefix(5).allSatisfy { unit, _ in
-                components.value(for: unit).map { $0 == calendar.component(unit, from: date) } ?? true
-            }
-            guard isMatch else { continue }
-            for hour in components.hour.map({ $0...$0 }) ?? 0...23 {
-                for minute in components.minute.map({ $0...$0 }) ?? 0...59 {
-                    let time = start + TimeInterval(hour * 3_600 + minute * 60 + (components.second ?? 0))
-                    if time > local { return time }
-                }
-            }
+            if start + time > local, matches(Date(timeIntervalSince1970: start)) { return start + time }
         }
         return nil
+    }
+
+    private func matches(_ date: Date) -> Bool {
+        let calendar = Calendar.universal
+        return Self.units.prefix(5).allSatisfy { unit, _ in
+            guard let value = components.value(for: unit) else { return true }
+            if value >= 0 { return value == calendar.component(unit, from: date) }
+            let daysLeft =
+                (calendar.range(of: .day, in: .month, for: date)?.count ?? 0) - calendar.component(.day, from: date)
+            return value == -1 - (unit == .day ? daysLeft : daysLeft / 7)
+        }
     }
 
     /// The first of two instants with this local time. One that the clocks skip is as late as if they had not changed.
@@ -134,7 +163,5 @@ struct CalendarRule: Sendable {
         return local - (offsets.first { offset(at: local - $0) == $0 } ?? offsets[0])
     }
 
-    private func offset(at time: TimeInterval) -> TimeInterval {
-        TimeInterval(zone.secondsFromGMT(for: Date(timeIntervalSince1970: time)))
-    }
+    private func offset(at time: TimeInterval) -> TimeInterval { TimeInterval(zone.offset(at: Int64(time))) }
 }

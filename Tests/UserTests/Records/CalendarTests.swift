@@ -80,6 +80,7 @@ struct CalendarTests {
             (DateComponents(hour: 12, weekday: 2, weekdayOrdinal: 2), "2041-02-11T06:30:00Z"),
             (DateComponents(year: 2045), "2044-12-31T18:30:00Z"), (DateComponents(year: 2040), "no time to come"),
             (DateComponents(month: 2, day: 30), "no time to come"),
+            (DateComponents(day: -1), "2041-02-27T18:30:00Z"), (DateComponents(day: 0), "counts from 1"),
             (DateComponents(hour: 24), "hour must be from 0 to 23"),
             (DateComponents(), "needs a Gregorian"), (DateComponents(hour: 1, weekOfYear: 3), "nothing else"),
         ]
