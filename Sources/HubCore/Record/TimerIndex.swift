@@ -3,7 +3,7 @@
 /// An entry of the index by which sleeping processes are woken: look at this child's state at this time.
 ///
 /// It is written before the state that needs it, and is only a hint. The state says whether anything is due.
-package struct WakeHint: Equatable, Sendable {
+package struct WakeHint: Hashable, Sendable {
     package var child: ChildID
     /// Milliseconds since 1970.
     package var time: UInt64
@@ -77,8 +77,23 @@ package struct TimerIndex: Equatable, Sendable {
     private var sweeps = 0
     /// A look has left overdue hints to the next sweep, which should not wait for its time.
     package var isBehind = false
+    package var unwoken = UnwokenSleepers()
+    /// How many of the next sweeps cover all times.
+    private var owedWholeSweeps = 0
 
     package init() {}
+
+    /// A member that is gone may have left work whose hints have any past time: that of a send is 0. And other members
+    /// may be able to start the sleepers that the former ones could not.
+    package mutating func see(_ members: [Member]) {
+        guard members != unwoken.members else { return }
+        let present = Set(members.map(\.incarnation))
+        if !unwoken.isEmpty || unwoken.members.contains(where: { !present.contains($0.incarnation) }) {
+            owedWholeSweeps = 3  // One may be under way, and so may the member's last write.
+            isBehind = true
+        }
+        unwoken = UnwokenSleepers(among: members)
+    }
 
     /// The times that the next look covers. The clock may have been set back.
     package func look(at wall: WallTime) -> ClosedRange<UInt64> {
@@ -119,7 +134,7 @@ package struct TimerIndex: Equatable, Sendable {
     /// The times that the next sweep covers. Most sweeps skip the times in which earlier ones have left no hint.
     package func sweep(at wall: WallTime) -> ClosedRange<UInt64> {
         let now = UInt64(max(0, wall)) / 1_000_000
-        return (sweeps % Limits.sweepsPerWholeSweep == 0 ? 0 : min(floor, now))...now
+        return (sweeps % Limits.sweepsPerWholeSweep == 0 || owedWholeSweeps > 0 ? 0 : min(floor, now))...now
     }
 
     /// What a look or a sweep has found.
@@ -131,6 +146,8 @@ package struct TimerIndex: Equatable, Sendable {
         package var entries = 0
         /// Whether a process was asked to wake. That may have failed.
         package var hasWoken = false
+        /// Whether a state could not be read.
+        package var isIncomplete = false
         package var tombstones = 0
 
         package init() {}
@@ -150,6 +167,8 @@ package struct TimerIndex: Equatable, Sendable {
     package mutating func didSweep(_ times: ClosedRange<UInt64>, _ pass: Pass, took: Duration) -> Duration {
         let recent = times.upperBound - min(times.upperBound, Limits.sweptAgainMilliseconds)
         (floor, sweeps) = (min(pass.first ?? recent, recent), sweeps + 1)
+        owedWholeSweeps = max(0, owedWholeSweeps - 1)
+        unwoken.forget(hintsBefore: floor, atMilliseconds: times.upperBound)
         let work = min(took, Limits.sweptEntry * pass.entries)
         let least = pass.hasWoken ? Limits.clockLook : Limits.sweepPause.lowerBound
         return min(max(least, work * 10), Limits.sweepPause.upperBound)

@@ -30,6 +30,7 @@ extension HostedHub {
             hub.later(.resumes { $0.sweepIndex() }, after: Time(pause))
         }
         guard readsIndex else { return again(self, after: Limits.clockLook) }
+        timerIndex.see(view?.members ?? [])
         let (times, began) = (timerIndex.sweep(at: wall), now)
         askDatabase { hub in
             let pass = hub.visit(times)

@@ -34,6 +34,8 @@ final class Promise<Value: Sendable>: Sendable {
         return true
     }
 
+    var valueIfDecided: Value? { state.withLock { if case .decided(let value) = $0 { value } else { nil } } }
+
     /// The first result. To be awaited once.
     func value() async -> Value {
         await withUnsafeContinuation { continuation in

@@ -130,7 +130,7 @@ extension HubRuntime {
     }
 
     /// - Returns: `nil` unless all members answer soon.
-    private func kindsRun(among kinds: Set<ProcessKind>) async -> [ProcessKind]? {
+    func kindsRun(among kinds: Set<ProcessKind>) async -> [ProcessKind]? {
         let question = kinds.map { StoredState(child: "kind", version: [1], value: Array($0.rawValue.utf8)) }
         let answers = await calls.deadlines.within(ObservationLimits.patience) {
             try await self.askMembers(StoreInquiry(.kinds, question)).answers

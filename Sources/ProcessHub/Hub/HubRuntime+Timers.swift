@@ -24,7 +24,7 @@ extension HubRuntime {
         if isOver { for task in tasks { task.cancel() } }
     }
 
-    private var readsIndex: Bool {
+    var readsIndex: Bool {
         storage?.hasSleepers == true && isInformed && !isPartitioned && !isLeaving && handler.fitness.misfit == nil
             && (storage?.isShared == true || isReunited)
     }
@@ -95,9 +95,15 @@ extension HubRuntime {
     ///   - isAll: whether to act on the hints of other members too.
     ///   - isPaced: whether to wake sleepers only as fast as this node fires overdue timers.
     ///   - tombstones: it gives up when it has read more than these.
-    func visit(_ times: ClosedRange<UInt64>, isAll: Bool = false, isPaced: Bool = false, tombstones: Int = .max)
-        async throws -> TimerIndex.Pass
-    {
+    ///   - isAwake: whether a process is known to run on another node.
+    func visit(
+        _ times: ClosedRange<UInt64>, isAll: Bool = false, isPaced: Bool = false, tombstones: Int = .max,
+        isAwake: (ChildID) -> Bool = { _ in false }
+    ) async throws -> TimerIndex.Pass {
+        state.withLock { state in
+            let members = state.view?.members ?? []
+            state.index.see(members)
+        }
         var (pass, last) = (TimerIndex.Pass(), StoredForm.hints(from: times.lowerBound))
         // Most looks find nothing, so the first page is small.
         var limit = Limits.firstHints
@@ -109,9 +115,11 @@ extension HubRuntime {
             pass.entries += entries.count
             pass.tombstones += entries.count { $0.hint == nil }
             pass.next = entries.first { $0.time > times.upperBound && ($0.hint != nil || !isAll) }?.time
-            var due = entries.compactMap { $0.time <= times.upperBound ? $0.hint : nil }
-            pass.first = pass.first ?? due.first?.time
-            if storage.isShared, !isAll, case let (members, wall) = (members, calls.wall) {
+            let hints = entries.compactMap { $0.time <= times.upperBound ? $0.hint : nil }
+            let wall = calls.wall
+            var due = state.withLock { state in hints.filter { !state.index.unwoken.isPaused($0, at: wall) } }
+            due.removeAll { isAwake($0.child) }
+            if storage.isShared, !isAll, case let members = members {
                 due.removeAll { !TimerIndex.isOwn($0, on: calls.name, among: members, at: wall) }
             }
             let step = isPaced ? Limits.sweptSleepers : Limits.storePage
@@ -119,14 +127,16 @@ extension HubRuntime {
                 if isPaced { try await handler.records.overdue.untilFew() }
                 // The hub may have begun to leave meanwhile.
                 if isPaced, !readsIndex { throw CancellationError() }
-                if try await visit(Array(due[first...].prefix(step)), in: storage) { pass.hasWoken = true }
+                try await visit(Array(due[first...].prefix(step)), in: storage, &pass)
+            }
+            if pass.first == nil {
+                pass.first = state.withLock { state in hints.first { !state.index.unwoken.awaitsKind($0) } }?.time
             }
         }
         return pass
     }
 
-    /// - Returns: whether a process was woken.
-    private func visit(_ hints: [WakeHint], in storage: HubStorage) async throws -> Bool {
+    private func visit(_ hints: [WakeHint], in storage: HubStorage, _ pass: inout TimerIndex.Pass) async throws {
         let (stored, unread) = try await storage.storedHeads(of: hints.map(\.child))
         var (replacements, removed) = ([StoreWrite](), [StoreWrite]())
         var sleepers: [ChildID: (hint: WakeHint, stored: FoundCopy)] = [:]
@@ -141,18 +151,26 @@ extension HubRuntime {
             case .replace(let new):
                 replacements.append(StoredForm.write(new))
                 if new.time != hint.time { remove(hint, new.version) }
-            case .wake: if !isKnown(hint.child) { sleepers[hint.child] = stored[hint.child].map { (hint, $0) } }
+            case .wake:
+                guard !isKnown(hint.child), let copy = stored[hint.child], let kind = copy.child?.kind else { break }
+                let wall = calls.wall
+                if state.withLock({ $0.index.unwoken.admit(hint, of: kind, at: wall) }) {
+                    sleepers[hint.child] = (hint, copy)
+                }
             }
         }
         var due: [SleepingChild] = []
-        for (child, newest) in await lookUp(Array(sleepers.keys)) where !isKnown(child) {
+        let found = await lookUp(Array(sleepers.keys))
+        if !unread.isEmpty || found.count < sleepers.count { pass.isIncomplete = true }
+        for (child, newest) in found where !isKnown(child) {
             guard let (hint, stored) = sleepers[child] else { continue }
             let verdict = WakeHint.verdict(on: stored, newest: newest?.copy, isShared: storage.isShared, at: calls.wall)
             if case .remove(let version) = verdict { remove(hint, version) }
             if verdict == .wake, let newest { due.append(newest) }
         }
         due.sort { $0.copy.state.due ?? 0 < $1.copy.state.due ?? 0 }
-        await wake(due, atMost: Limits.shortestSleep)
+        if !due.isEmpty { pass.hasWoken = true }
+        await wake(due, for: hints)
         if !replacements.isEmpty {
             let records = replacements.map(storage.writer.record)
             _ = try await storage.reader.inTime { try await storage.store.write(records) }
@@ -161,7 +179,31 @@ extension HubRuntime {
         if !removed.isEmpty, (try? await storage.delete(removed)) == false {
             for tombstone in removed { storage.writer.write(tombstone) }
         }
-        return !due.isEmpty
+    }
+
+    /// Wakes sleepers that are due, and tells the index of those that cannot start.
+    private func wake(_ due: [SleepingChild], for hints: [WakeHint]) async {
+        let members = members
+        let faults = await wake(due, atMost: Limits.shortestSleep)
+        if faults.isEmpty { return }
+        var absent = Set(due.filter { faults[$0.child.id]?.code == .unknownKind }.map(\.child.kind))
+        // A member may run the kind, and only take no processes for now.
+        if !absent.isEmpty { absent = await kindsRun(among: absent).map { absent.subtracting($0) } ?? [] }
+        let wall = calls.wall
+        let new = state.withLock { state -> [ProcessKind] in
+            guard state.index.unwoken.members == members else { return [] }
+            for hint in hints {
+                if let fault = faults[hint.child] {
+                    state.index.unwoken.wakeFailed(for: hint, with: fault.code, at: wall)
+                }
+            }
+            return absent.sorted().filter { state.index.unwoken.absentKinds.insert($0).inserted }
+        }
+        for kind in new where !ignoredKinds.contains(kind) {
+            logger.notice(
+                "timers, sends and activities wait for a node that runs their kind",
+                metadata: ["kind": "\(Escaped(kind.rawValue))"])
+        }
     }
 }
 

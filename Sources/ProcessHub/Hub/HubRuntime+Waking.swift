@@ -203,12 +203,19 @@ extension HubRuntime {
     }
 
     /// Starts sleeping children, and waits a while for them to run.
-    func wake(_ sleepers: [SleepingChild], atMost time: Duration) async {
-        if sleepers.isEmpty { return }
+    ///
+    /// - Returns: why those have failed that have by then.
+    func wake(_ sleepers: [SleepingChild], atMost time: Duration) async -> [ChildID: HubError] {
+        if sleepers.isEmpty { return [:] }
         let ends = wakes.wake(sleepers) {
             mayRunUnlisted($0.id) && request(toWake: $0.id, origin: $0, calledAt: Clock.elapsed()).maySpeculate
         }
         _ = await calls.deadlines.within(time) { for end in ends { _ = await end.value() } }
+        var faults: [ChildID: HubError] = [:]
+        for (sleeper, end) in zip(sleepers, ends) {
+            if case let fault?? = end.valueIfDecided { faults[sleeper.child.id] = fault }
+        }
+        return faults
     }
 
     /// Looks for children in the stores, and leaves out those for which that fails.
