@@ -57,7 +57,7 @@ extension TestCluster {
         let crashes = state.withLock { state in
             guard !state.isOver, (try? node.enter(.ending, from: .running)) != nil else { return false }
             // `settle()` and the cluster's end wait for the task.
-            (state.replacement, state.owesRecovery) = (Task.detached { await self.replace(node) }, true)
+            state.replacement = Task.detached { await self.replace(node) }
             return true
         }
         if crashes { node.freeze() }

@@ -5,7 +5,7 @@ internal import ProcessHub
 
 /// Nodes of a test cluster that reach each other. It says what keeps them from being settled.
 struct Side {
-    private var nodes: [TestNode]
+    private(set) var nodes: [TestNode]
 
     /// Paused nodes are on no side.
     static func all(of nodes: [TestNode], _ network: TestNetwork) -> [Side] {

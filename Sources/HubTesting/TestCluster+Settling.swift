@@ -13,13 +13,79 @@ extension TestCluster {
     /// not waited for, such as the start of a process that keeps failing. Anything else that makes no progress for
     /// eight seconds is logged as an error, and then no longer waited for.
     ///
-    /// It also waits for the timers and sends that are under way.
+    /// It also waits for the timers that are due, for sends and activities, and for all that follows from them, even if
+    /// a crash has left them in the store. One step of those may take six seconds; a warning names a slower one. It does
+    /// not wait for what needs ``advance(by:)``, or for a receiver that stays out of reach.
     ///
     /// - Throws: `HubError` with `deadlineExceeded` if the nodes do not find each other within a minute.
     public func settle() async throws {
-        try await untilSettled()
-        // In production, a sweep wakes the sleepers whose sends and timers a crash has left behind.
-        if state.withLock({ exchange(&$0.owesRecovery, with: false) }) { try await advance(by: .zero) }
+        try await untilNothingIsOwed()
+        // What has kept sends from their receivers may have ended only now.
+        if running.flatMap(\.node.hubs).count(where: { $0.repeatMissedSends() }) > 0 { try await untilNothingIsOwed() }
+    }
+
+    private var running: [TestNode] { live.filter { $0.phase == .running } }
+
+    /// - Parameter sweeps: whether to look for sleepers that are due even if no node crashes meanwhile.
+    func untilNothingIsOwed(sweeps: Bool = true) async throws {
+        for round in 0..<TestTiming.sweeps.count {
+            let replacement = state.withLock { $0.replacement }
+            try await untilSettled()
+            let hasWoken = sweeps || round > 0 ? await wakeDueSleepers() : false
+            if !hasWoken, replacement == state.withLock({ $0.replacement }) { return }
+            try await Task.sleep(for: TestTiming.sweeps.pause * round)
+        }
+        logger.warning("the test goes on although a sleeping process that may be due has not woken")
+    }
+
+    /// - Returns: whether there may have been any.
+    private func wakeDueSleepers() async -> Bool {
+        for side in Side.all(of: running, network) where side.nodes.contains(where: \.takesProcesses) {
+            if side.nodes.contains(where: lacksStore) { continue }
+            let hubs = side.nodes.flatMap(\.node.hubs)
+            for hub in hubs {
+                let hasWoken = await hub.wakeDueSleepers { child in
+                    hubs.contains { $0.id == hub.id && $0.epoch(ofInstance: child) != nil }
+                }
+                if hasWoken { return true }
+            }
+        }
+        return false
+    }
+
+    /// Whether its store is unavailable, or slower than the cluster would wait for.
+    private func lacksStore(_ node: TestNode) -> Bool {
+        node.store != nil && stores.condition(on: node.name).delay.map { $0 >= TestTiming.stall } ?? true
+    }
+
+    /// A step of a timer, a send or an activity that is still waited for.
+    ///
+    /// - Parameter pause: how long the cluster has waited since its last look. Real time would end too soon on a busy
+    ///   machine.
+    private func owedWork(after pause: Duration) -> String? {
+        let hubs = running.flatMap(\.node.hubs)
+        let isStoreAway = running.contains(where: lacksStore)
+        let owed = hubs.flatMap { $0.owedWork(withRetries: !isStoreAway && !$0.isPartitioned) }
+        let mayNeedTest =
+            !owed.isEmpty
+            && (isStoreAway || (time.nextDeadline != nil && time.isAtRest && hubs.contains(where: \.runsCode)))
+        let (awaited, late) = state.withLock { state in
+            let earlier = exchange(&state.waits, with: [:])
+            var awaited: [String] = []
+            var late: [String] = []
+            for work in owed {
+                let waited = earlier[work].map { $0 + pause } ?? .zero
+                state.waits[work] = waited
+                if waited < (mayNeedTest ? TestTiming.blockedStep : TestTiming.step) {
+                    awaited.append(work.text)
+                } else if !mayNeedTest, waited - pause < TestTiming.step {
+                    late.append(work.text)
+                }
+            }
+            return (awaited.min(), late.min())
+        }
+        if let late { logger.warning("the test goes on without slow work", metadata: ["why": "\(late)"]) }
+        return awaited
     }
 
     private func untilSettled() async throws {
@@ -58,9 +124,16 @@ extension TestCluster {
     private func untilPlaced() async throws -> Bool {
         var (patience, rests) = (Patience(), 0)
         var last: (work: String, since: Duration)?
+        var lastLook = Duration.zero
+        var lastWork: Instant?
         while true {
             try await meet()
-            guard let work = Side.all(of: live, network).firstValue(\.unfinishedWork) else {
+            let owed = owedWork(after: patience.waited - exchange(&lastLook, with: patience.waited))
+            // Work can pass from a process that is looked at later to one that was looked at already.
+            let latest = running.flatMap(\.node.hubs).compactMap(\.lastWork).max()
+            let begun =
+                exchange(&lastWork, with: latest) != latest && rests > 0 ? "timers or sends keep beginning" : nil
+            guard let work = Side.all(of: live, network).firstValue(\.unfinishedWork) ?? owed ?? begun else {
                 rests += 1
                 if rests == 3 { return true }
                 try await Task.sleep(for: .milliseconds(1))
@@ -93,10 +166,8 @@ extension TestCluster {
 
     /// - Returns: whether there was anything to wait for.
     private func saveStates() async throws -> Bool {
-        let nodes = live.filter { $0.phase == .running }
-        guard !nodes.contains(where: { $0.store != nil && stores.condition(on: $0.name) == .unavailable }) else {
-            return false
-        }
+        let nodes = running
+        if nodes.contains(where: lacksStore) { return false }
         var pending = nodes.compactMap(\.hub).filter { !$0.isPartitioned }.flatMap(\.copiedStates)
             .filter { $0.mayBeOutdated || !$0.isSaved }
             .map { Saving(state: $0, due: .zero, lacksSnapshot: $0.mayBeOutdated) }

@@ -20,7 +20,7 @@ extension TestCluster {
         }
         let end = clock.now.advanced(by: time)
         try await untilAtRest()
-        try await settle()
+        try await untilNothingIsOwed()
         try await untilAtRest()
         while true {
             _ = try await runTimers()
@@ -30,7 +30,7 @@ extension TestCluster {
             if self.time.move(to: min(next ?? end, end)) { try await waitForStrayTasks() }
             try await untilAtRest()
         }
-        try await settle()
+        try await untilNothingIsOwed()
     }
 
     /// - Returns: when the next timer is due.
@@ -44,7 +44,7 @@ extension TestCluster {
                 hasRun = hasRun || found.hasRun
             }
             guard hasRun, round < 8 else { return next.min() }
-            try await settle()
+            try await untilNothingIsOwed(sweeps: false)
             try await untilAtRest()
         }
         return nil
@@ -58,7 +58,7 @@ extension TestCluster {
             let found = live.filter { $0.phase == .running }.flatMap(\.node.hubs).map { $0.lookForIdleProcesses() }
             next = found.compactMap(\.next).min()
             guard found.contains(where: \.isAnyIdle) else { break }
-            try await settle()
+            try await untilNothingIsOwed(sweeps: false)
             try await untilAtRest()
         }
         return next

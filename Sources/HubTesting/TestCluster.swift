@@ -53,8 +53,8 @@ public final class TestCluster: Sendable {
         var traits: [NodeName: NodeTraits] = [:]
         /// Replaces the node that has crashed at a save.
         var replacement: Task<Void, Never>?
-        /// The work that this crash has interrupted is yet to be taken up.
-        var owesRecovery = false
+        /// How long the cluster has waited for each step that is still owed.
+        var waits: [OwedWork: Duration] = [:]
         var isOver = false
     }
 

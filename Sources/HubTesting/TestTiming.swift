@@ -11,6 +11,12 @@ enum TestTiming {
     static let meeting: Duration = .seconds(60)
     /// How long the same work may stay unfinished before the cluster counts as settled despite it.
     static let stall: Duration = formerMembersTime + .seconds(3)
+    /// How long one step of a timer, a send or an activity is waited for. It exceeds the call deadline of production.
+    static let step: Duration = .seconds(6)
+    /// The same if the step may be waiting for the test: for its clock, or for the end of a fault.
+    static let blockedStep: Duration = .seconds(2)
+    /// How often the cluster wakes the sleepers that owe something, and by how much each pause exceeds the last.
+    static let sweeps = (count: 8, pause: Duration.milliseconds(50))
     /// The default of `HubConfiguration.formerMembersTime`.
     static let formerMembersTime: Duration = .seconds(5)
     /// How long code may run without sleeping on the clock before `advance` goes on without it.

@@ -12,6 +12,28 @@ package struct ActivityAttempt: Hashable, Sendable {
     package func report(_ end: ActivityReport.End) -> ActivityReport {
         ActivityReport(key: send.receiver.child.rawValue, attempt: stamp, end: end)
     }
+
+    /// The report of an attempt that its node has cancelled in order to shut down.
+    package var interruption: ActivityReport {
+        var report = report(.failed("its node shut down"))
+        report.isInterrupted = true
+        return report
+    }
+}
+
+/// Something of an activity that its record has dropped without a dead letter. The node logs it.
+package struct ActivityLoss: Sendable {
+    package enum Cause: Sendable {
+        /// Only its answer method is told.
+        case givenUp
+        case cancelled
+        /// It goes on, but its answer method will not be called.
+        case processEnded
+        case discarded
+    }
+
+    package let send: KeptSend
+    package let cause: Cause
 }
 
 /// How an attempt has ended. Its node tells the process that has the activity, wherever that is by now.
@@ -39,6 +61,8 @@ package struct ActivityReport: Hashable, Codable, Sendable {
     package let key: String
     package let attempt: Stamp
     package let end: End
+    /// The failure is not the activity's own. This is no case of ``End``, which release 1.2.0 could not decode.
+    package fileprivate(set) var isInterrupted: Bool?
 }
 
 /// Decides whom a node tells of an attempt's end next.

@@ -10,6 +10,9 @@ internal import DequeModule
 // 3. The attempt begins after that commit, which a replaced instance cannot get. So none begins that is not counted.
 // 4. The node reports its end (``ActivityReport``). The snapshot that drops the activity has its call-back, so a
 //    repeated report changes nothing. If no report comes, the attempt has failed.
+//
+// Only an activity's own failure or a crash uses up an attempt. One that has not begun is no longer counted. One that
+// a shutdown cancels stays counted, because it may have had its effect, and the activity gets another for it.
 
 /// What a node's program says about an activity's attempts.
 package struct ActivityTerms: Equatable, Sendable {
@@ -20,9 +23,14 @@ package struct ActivityTerms: Equatable, Sendable {
     package init(attempts: Int, backOff: ClosedRange<Duration>, deadline: Duration) {
         (self.attempts, self.backOff, self.deadline) = (attempts, backOff, deadline)
     }
+
+    /// A single attempt means at most once, so an interruption is not made up for.
+    func allowsAttempt(after failures: Failures) -> Bool {
+        failures.count - (attempts > 1 ? failures.interrupted : 0) < attempts
+    }
 }
 
-/// Where an instance's activities stand. One that is given up, or whose type the node lacks, has a lane in the
+/// Where an instance's activities stand. One that is given up, or that the node cannot run, has a lane in the
 /// ``Courier`` instead of a stage.
 struct ActivityBook: Sendable {
     enum Stage: Equatable {
@@ -55,13 +63,18 @@ struct ActivityBook: Sendable {
     var due = DueQueue<Receiver>()
     var lines: [MethodName: Line] = [:]
     var claims: [Claim] = []
+    var losses: [ActivityLoss] = []
     /// No place is asked for before this commit, so that a process which cannot save does not keep taking them.
     var serial: UInt64 = 0
 
     init() {}
 
     /// The claims hold places, so they stay until they are given back.
-    init(after old: ActivityBook) { (claims, serial) = (old.claims, old.serial) }
+    init(after old: ActivityBook) {
+        claims = old.claims
+        losses = old.losses
+        serial = old.serial
+    }
 
     var isEmpty: Bool { stages.isEmpty && unseen.isEmpty && lines.isEmpty && claims.isEmpty }
 }
@@ -125,8 +138,10 @@ extension Agenda {
             (send.abandoned, send.failures.last) = (send.outcomeWithoutAnswer, "its process has ended without an heir")
             update(send)
         }
-        if send.abandoned == nil, let terms = settings.activities[send.call.method] {
-            if send.failures.count < terms.attempts { return awaitPlace(send, at: wall) }
+        if send.abandoned == nil, courier.undecodable[receiver] == nil,
+            let terms = settings.activities[send.call.method]
+        {
+            if terms.allowsAttempt(after: send.failures) { return awaitPlace(send, at: wall) }
             send.abandoned = .unknown
             update(send)
         }
@@ -134,6 +149,7 @@ extension Agenda {
         if let outcome = send.abandoned, courier.lanes[receiver] == nil || send.failures.isCancelled,
             callBack(send, with: .givenUp(outcome), at: wall) || send.failures.isCancelled
         {
+            activities.losses.append(ActivityLoss(send: send, cause: send.failures.isCancelled ? .cancelled : .givenUp))
             return end(send, at: wall)
         }
         guard courier.lanes[receiver] == nil else { return }
@@ -253,6 +269,27 @@ extension Agenda {
     /// The instance ends, so it must begin none of these. Treat them like ``Step/Activities/unbegun``.
     package mutating func takeClaims() -> [ActivityAttempt] { exchange(&activities.claims, with: []).map(\.attempt) }
 
+    /// This node cannot decode the activity, so it waits for another like one whose type the node lacks. Report the
+    /// attempt as not begun afterwards.
+    package mutating func cannotDecode(_ send: KeptSend, because why: String) {
+        if state.sends[send.receiver] != nil { courier.undecodable[send.receiver] = why }
+    }
+
+    package func whyUndecodable(_ send: KeptSend) -> String? { courier.undecodable[send.receiver] }
+
+    package mutating func takeActivityLosses() -> [ActivityLoss] { exchange(&activities.losses, with: []) }
+
+    mutating func noteLostAnswer(of send: KeptSend) {
+        if send.isActivity, send.then != nil {
+            activities.losses.append(ActivityLoss(send: send, cause: .processEnded))
+        }
+    }
+
+    /// The runs of nodes that are making attempts for this process.
+    package var attemptHosts: [Incarnation] {
+        state.activityCount == 0 ? [] : state.allSends.compactMap { $0.failures.attempt?.incarnation }
+    }
+
     /// An answer counts whichever attempt it comes from, and a failure only for the attempt that is under way.
     ///
     /// - Returns: whether the record has the activity.
@@ -261,11 +298,19 @@ extension Agenda {
         guard !ending.isFrozen, var send = activity(report.key, in: hub) else { return false }
         switch report.end {
         case .value(let bytes):
-            _ = callBack(send, with: bytes.isEmpty ? .givenUp(.executed) : .value(bytes), at: wall)
+            if !callBack(send, with: bytes.isEmpty ? .givenUp(.executed) : .value(bytes), at: wall) {
+                noteLostAnswer(of: send)
+            }
             end(send, at: wall)
         case .thrown(let bytes, let text):
             (send.abandoned, send.failures.last) = (.executed, text)
             if callBack(send, with: .thrown(bytes), at: wall) { end(send, at: wall) } else { conclude(send) }
+        case .failed(let why) where report.isInterrupted == true:
+            guard send.failures.attempt == report.attempt else { break }
+            send.failures.interrupted += 1
+            send.failures.last = why
+            send.failures.retryAt = wall.later(by: Limits.interruptionPause)
+            conclude(send)
         case .failed(let why): if send.failures.attempt == report.attempt { fail(send, why, at: wall) }
         case .notBegun:
             guard send.failures.attempt == report.attempt else { break }

@@ -44,6 +44,8 @@ struct Courier: Sendable {
     /// Ordered by ``WallTime``, as is `ended`.
     var failed = DueQueue<Receiver>()
     var lanes: [Receiver: Lane] = [:]
+    /// The activities that this node cannot decode, and why.
+    var undecodable: [Receiver: String] = [:]
     var underWay = 0
     /// The attempts that follow a miss. They get half of the places, because each may last its whole deadline.
     var retries: Set<SendID> = []
@@ -332,6 +334,7 @@ extension Agenda {
         var (letters, lane) = ([KeptSend](), Receiver?.none)
         for send in sends where state.sends[send.receiver]?.first?.id == send.id {
             let isTold = callBack(send, with: .givenUp(send.abandoned ?? .unknown), at: wall)
+            if isTold, send.isActivity { activities.losses.append(ActivityLoss(send: send, cause: .givenUp)) }
             if !isTold, !send.receiver.kind.isSystem, !courier.isLeaving { letters.append(send) }
             remove(send, at: wall, goesOn: false)
             (isChanged, lane) = (true, send.receiver)
@@ -344,6 +347,7 @@ extension Agenda {
     mutating func remove(_ send: KeptSend, at wall: WallTime, goesOn: Bool = true) {
         apply(.sendRemoved(send.receiver))
         courier.untried.remove(send.id)
+        if send.isActivity { courier.undecodable[send.receiver] = nil }
         let quiet = wall.later(
             by: Limits.sendConfirmation + (send.deadline ?? settings.callDeadline) + Limits.sendMargin)
         var ended = EndedSend(send.id, to: send.receiver, method: send.call.method, due: quiet)

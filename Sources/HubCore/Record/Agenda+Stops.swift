@@ -93,6 +93,7 @@ extension Agenda {
                 courier.lanes.removeValue(forKey: send.receiver)?.mayHaveRun != true && send.id.origin == origin
                 && !courier.attempts.contains(send.id)
             if send.isActivity { debt.isUntried = send.failures.count == 0 }
+            noteLostAnswer(of: send)
             debts.append(.send(debt))
             apply(.sendRemoved(send.receiver))
         }

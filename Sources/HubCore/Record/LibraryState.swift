@@ -30,11 +30,14 @@ package struct Failures: Hashable, Sendable {
     package var attempt: Stamp?
     /// Of an activity: its process has given it up, so it makes no dead letter.
     package var isCancelled = false
+    /// Of an activity: how many of the counted attempts a shutdown has cancelled. Release 1.2.0 drops this number.
+    package var interrupted = 0
 
     package init() {}
 
     mutating func add(_ error: String, backOff: ClosedRange<Duration>, at wall: WallTime) {
-        retryAt = wall.later(by: min(backOff.lowerBound * (1 << min(count, 20)), backOff.upperBound))
+        retryAt = wall.later(
+            by: min(backOff.lowerBound * (1 << min(max(0, count - interrupted), 20)), backOff.upperBound))
         (count, last) = (count + 1, error)
     }
 }

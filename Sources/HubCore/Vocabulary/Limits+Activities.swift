@@ -13,10 +13,14 @@ extension Limits {
     package static let placeReminder: ClosedRange<Duration> = .seconds(10) ... .seconds(600)
     package static let placeReminderStep: Duration = .milliseconds(100)
     /// How long a node tries to tell a process how an attempt has ended, and the pauses between.
-    package static let reportPatience: Duration = .seconds(600)
+    package static let reportPatience = sendPatience
     package static let reportPause = sendPause
     /// What a leaving node keeps of its time, to report the attempts that it cancels.
     package static let lastReports: Duration = .seconds(2)
+    /// How long an attempt that a shutdown has cancelled has to end before the next begins.
+    package static let interruptionPause: Duration = .seconds(1)
+    /// How often a node that drains or leaves looks whether the attempts that it waits for have ended.
+    package static let drainLook: Duration = .milliseconds(50)
     /// The longest deadline of an attempt of an activity, and of a send.
     package static let activityDeadline: Duration = .seconds(86_400)
     package static let sendDeadline: Duration = .seconds(3_600)

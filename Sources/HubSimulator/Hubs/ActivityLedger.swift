@@ -15,6 +15,12 @@ struct ActivityLedger {
         var begins = 0
         var hasSucceeded = false
         var mayBeCancelled = false
+        var wasInterrupted = false
+
+        var allowedBegins: Int {
+            let attempts = terms[name]?.attempts ?? 0
+            return attempts > 1 && wasInterrupted ? attempts + 1 : attempts
+        }
     }
 
     static let terms: [MethodName: ActivityTerms] = [
@@ -35,8 +41,7 @@ struct ActivityLedger {
 
     mutating func begin(_ key: Int, on hub: HostedHub) {
         entries[key]?.begins += 1
-        guard let entry = entries[key], entry.begins > Self.terms[entry.name]?.attempts ?? 0, hub.world.losesNothing
-        else { return }
+        guard let entry = entries[key], entry.begins > entry.allowedBegins, hub.world.losesNothing else { return }
         hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times")
     }
 

@@ -40,7 +40,7 @@ extension HostedHub {
 
     func perform(_ step: Agenda.Step.Activities, of child: ChildID, in number: UInt64) {
         for attempt in step.attempts { begin(attempt, of: child, in: number) }
-        for attempt in step.unbegun { end(attempt, .notBegun, of: child, in: number) }
+        for attempt in step.unbegun { end(attempt, attempt.report(.notBegun), of: child, in: number) }
         for name in step.asks {
             let holder = ActivityHolder(child: child, orphan: orphans[number] == nil ? nil : number)
             let behind = activityQueues[name, default: ActivityQueue(places: ActivityLedger.places)].ask(holder)
@@ -53,7 +53,7 @@ extension HostedHub {
     func giveBackClaims(of number: UInt64) {
         guard let child = instances[number]?.id.child else { return }
         for attempt in change(agendaOf: number, { $0.takeClaims() }) ?? [] {
-            later(.resumes { $0.end(attempt, .notBegun, of: child, in: number) }, after: 0)
+            later(.resumes { $0.end(attempt, attempt.report(.notBegun), of: child, in: number) }, after: 0)
         }
     }
 
@@ -88,15 +88,19 @@ extension HostedHub {
         ]
         let result = storeChance.pick(ends)
         if case .value = result { world.activities.entries[key]?.hasSucceeded = true }
+        // Each activity is interrupted at most once, so that it ends within the ledger's patience.
+        let isInterrupted = !result.isFinal && key % 3 == 0 && world.activities.entries[key]?.wasInterrupted == false
+        if isInterrupted { world.activities.entries[key]?.wasInterrupted = true }
+        let report = isInterrupted ? attempt.interruption : attempt.report(result)
         let longest: Time = .milliseconds(storeChance.pick([20, 20, 20, 200, 2_000]))
-        later(.resumes { $0.end(attempt, result, of: child, in: number) }, after: storeChance.within(0...longest))
+        later(.resumes { $0.end(attempt, report, of: child, in: number) }, after: storeChance.within(0...longest))
     }
 
-    private func end(_ attempt: ActivityAttempt, _ end: ActivityReport.End, of child: ChildID, in number: UInt64) {
-        world.note(call: CallBook.state(in: attempt.send.call.arguments), self, "ends an attempt: \(end)")
+    private func end(_ attempt: ActivityAttempt, _ result: ActivityReport, of child: ChildID, in number: UInt64) {
+        world.note(call: CallBook.state(in: attempt.send.call.arguments), self, "ends an attempt: \(result.end)")
         activityQueues[attempt.send.call.method]?.free()
         offerPlaces(of: attempt.send.call.method)
-        report(attempt.report(end), ActivityReporting(hasHeir: heir(of: child) != nil, at: now), of: child, in: number)
+        report(result, ActivityReporting(hasHeir: heir(of: child) != nil, at: now), of: child, in: number)
     }
 
     private func report(_ report: ActivityReport, _ reporting: ActivityReporting, of child: ChildID, in number: UInt64)

@@ -109,7 +109,7 @@ extension ByteWriter {
             guard count != 1 || failures.flags != 0 else { return }
             varint(UInt64(count))
             if failures.flags != 0 { u8(failures.flags) }
-            if let attempt = failures.attempt { stamp(attempt) }
+            activityFields(of: failures)
         case .sendRemoved(let receiver): try self.receiver(receiver)
         case .sendEnded(let ended):
             sendID(ended.id)
@@ -153,13 +153,18 @@ extension ByteWriter {
         if let sender = send.sender { try name(sender) }
         if let deadline = send.deadline { time(deadline.wholeNanoseconds) }
         if let firstID = send.firstID { sendID(firstID) }
-        if let attempt = send.failures.attempt { stamp(attempt) }
+        activityFields(of: send.failures)
+    }
+
+    private mutating func activityFields(of failures: Failures) {
+        if let attempt = failures.attempt { stamp(attempt) }
+        if failures.interrupted > 0 { varint(UInt64(failures.interrupted)) }
     }
 }
 
 extension Failures {
     /// Says which of an activity's fields follow.
-    fileprivate var flags: UInt8 { (attempt == nil ? 0 : 32) | (isCancelled ? 64 : 0) }
+    fileprivate var flags: UInt8 { (attempt == nil ? 0 : 32) | (isCancelled ? 64 : 0) | (interrupted > 0 ? 128 : 0) }
 }
 
 extension RecordChange {
@@ -251,6 +256,7 @@ extension ByteReader {
     private mutating func complete(_ failures: inout Failures, by flags: UInt8) throws(WireFault) {
         if flags & 32 != 0 { failures.attempt = try stamp() }
         failures.isCancelled = flags & 64 != 0
+        if flags & 128 != 0 { failures.interrupted = try number() }
     }
 
     /// - Throws: also for a change that only a later release knows, because going on without it would lose it.

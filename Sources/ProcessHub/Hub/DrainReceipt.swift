@@ -14,7 +14,7 @@ public struct DrainReceipt: Hashable, Sendable {
         public let to: NodeName
     }
 
-    /// A child that could not be moved and stays on the node.
+    /// A child that could not be moved and stays on the node, or whose activity still runs there.
     public struct Failed: Hashable, Sendable {
         /// The child's hub; a drain covers all hubs of the node.
         public let hub: HubID
@@ -26,7 +26,7 @@ public struct DrainReceipt: Hashable, Sendable {
 
     /// The moved children, in the order they arrived at their targets.
     public internal(set) var moved: [Moved] = []
-    /// The children that are still on the node, with the reasons.
+    /// The children that are still on the node or have an activity running there, with the reasons.
     public internal(set) var failed: [Failed] = []
 
     /// Whether the node is empty.

@@ -412,14 +412,6 @@ extension HubRuntime {
         await hooks.settled(atMost: min(Limits.hookTime, Clock.elapsed().duration(to: end)))
     }
 
-    /// Waits for the running attempts while their processes can still take the answers, because other nodes may be leaving
-    /// too. If one stays, the processes move after half of the time, and the attempts go on.
-    private func awaitActivities(by end: Instant) async {
-        let activities = handler.records.activities
-        await activities.close(waitingUntil: Clock.elapsed().advanced(by: Clock.elapsed().duration(to: end) / 2))
-        if isLast { await activities.finish(by: end) }
-    }
-
     private func moveOff(within time: Duration) async {
         state.withLock { $0.isLeaving = true }
         calls.sender.informed(of: id)
@@ -448,7 +440,7 @@ extension HubRuntime {
     }
 
     /// Whether no other member will keep running.
-    private var isLast: Bool { members.allSatisfy { $0.name == calls.name || $0.service == .draining } }
+    var isLast: Bool { members.allSatisfy { $0.name == calls.name || $0.service == .draining } }
 
     func keep(by end: Instant) async {
         deliveries.dropLeases()
@@ -481,6 +473,7 @@ extension HubRuntime {
             let why = "the stored states from this id on may lack a copy: \(error.why)"
             receipt.failed.append(DrainReceipt.Failed(hub: id, child: error.child, why: why))
         }
+        receipt.failed += await awaitAttempts(by: end, staying: Set(receipt.failed.map(\.child)))
         return receipt
     }
 

@@ -15,9 +15,10 @@ extension Node {
     /// means.
     ///
     /// The node accepts no new processes until ``uncordon()``. It stays connected and can still make calls. Processes
-    /// move as when a node leaves: no calls are lost, and ``Handover`` processes keep their state.
+    /// move as when a node leaves: no calls are lost, and ``Handover`` processes keep their state. The drain then waits for
+    /// the activities that are running here.
     ///
-    /// - Parameter deadline: processes that have not moved within this time keep running here.
+    /// - Parameter deadline: processes that have not moved within this time keep running here, and so do activities.
     /// - Returns: the children that moved, and those that did not with the reasons.
     /// - Throws: ``HubError`` with ``HubError/Code/nodeNotRunning`` if the node does not run.
     public func drain(deadline: Duration = .seconds(25)) async throws(HubError) -> DrainReceipt {

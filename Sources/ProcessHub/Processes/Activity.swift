@@ -51,7 +51,7 @@ public struct ActivityRetry: Hashable, Sendable {
     public static var never: Self { .attempts(1) }
 
     /// At most `count` attempts. The first pause is the lower bound of `backOff`, and each later one is twice as long, up
-    /// to the upper bound.
+    /// to the upper bound. An attempt that a shutdown cancels does not count, unless `count` is 1.
     public static func attempts(_ count: Int, backOff: ClosedRange<Duration> = .seconds(1) ... .seconds(3_600)) -> Self
     {
         Self(attempts: count, backOff: backOff)
@@ -63,7 +63,8 @@ public struct ActivityContext: Sendable {
     /// A random UUID that is the same in every attempt, also after an operator's retry. Give it to the service as its
     /// idempotency key.
     public let key: String
-    /// The number of this attempt, from 1.
+    /// The number of this attempt, from 1. It includes attempts that a shutdown has cancelled, so it can exceed the
+    /// limit of ``Activity/retry``.
     public let attempt: Int
     /// The clock that processes read.
     public let clock: HubClock

@@ -19,21 +19,28 @@ final class ActivityBoard: Sendable {
     }
 
     struct Running {
+        let attempt: ActivityAttempt
         let task = TurnHandle()
         /// The end that is reported first. An attempt that ignores its cancellation may answer later.
-        let end = Promise<ActivityReport.End>()
+        let end = Promise<ActivityReport>()
 
-        func interrupt(_ why: String) { if end.fulfill(.failed(why)) { task.cancel() } }
+        func cancel(with report: ActivityReport) { if end.fulfill(report) { task.cancel() } }
+    }
+
+    /// A task that wakes a process, or that awaits an attempt and reports it.
+    struct Job {
+        let child: ChildID
+        let attempt: ActivityAttempt?
+        let began = Clock.elapsed()
     }
 
     struct State {
         var lanes: [MethodName: Lane]
         var running: [Stamp: Running] = [:]
         var isClosed = false
-        /// The tasks that wake a process, make an attempt or report one.
-        var tasks = 0
-        var lastChange = Instant.zero
-        /// Opens when no task is left.
+        var jobs: [UInt64: Job] = [:]
+        var lastJob: UInt64 = 0
+        /// Opens when no job is left.
         var idle: Latch?
     }
 
@@ -63,20 +70,23 @@ final class ActivityBoard: Sendable {
         return loads.sorted { $0.name < $1.name }
     }
 
-    /// Runs a task that a shutdown and a test cluster wait for. It ends by the deadlines of its attempt and its calls.
-    func track(_ body: @escaping @Sendable () async -> Void) {
-        state.withLock { ($0.tasks, $0.lastChange) = ($0.tasks + 1, Clock.elapsed()) }
+    var jobs: [UInt64: Job] { state.withLock { $0.jobs } }
+    var hasRunningAttempts: Bool { state.withLock { !$0.running.isEmpty } }
+
+    /// Runs a task that a drain and a test cluster wait for. It ends by the deadlines of its attempt and its calls.
+    func track(_ attempt: ActivityAttempt?, of holder: Holder, _ body: @escaping @Sendable () async -> Void) {
+        let number = state.withLock { state in
+            state.lastJob += 1
+            state.jobs[state.lastJob] = Job(child: attempt?.send.sender ?? holder.child, attempt: attempt)
+            return state.lastJob
+        }
         Task.detached {
             await body()
             self.state.withLock { state in
-                (state.tasks, state.lastChange) = (state.tasks - 1, Clock.elapsed())
-                return state.tasks == 0 ? state.idle.take() : nil
+                state.jobs[number] = nil
+                return state.jobs.isEmpty ? state.idle.take() : nil
             }?.open()
         }
-    }
-
-    func isWorking(atMost time: Duration) -> Bool {
-        state.withLock { $0.tasks > 0 && $0.lastChange.duration(to: Clock.elapsed()) < time }
     }
 
     func count(_ end: ActivityReport.End, of name: MethodName) {
@@ -99,7 +109,7 @@ final class ActivityBoard: Sendable {
         let idle = state.withLock { state in
             state.isClosed = true
             for name in state.lanes.keys { state.lanes[name]?.queue.close() }
-            if state.tasks > 0, state.idle == nil { state.idle = Latch() }
+            if !state.jobs.isEmpty, state.idle == nil { state.idle = Latch() }
             return state.idle
         }
         _ = await idle?.wait(atMost: Clock.elapsed().duration(to: end))
@@ -118,6 +128,6 @@ final class ActivityBoard: Sendable {
             state.isClosed = true
             return state.running.values
         }
-        for attempt in running { attempt.interrupt("its node shut down") }
+        for one in running { one.cancel(with: one.attempt.interruption) }
     }
 }

@@ -60,24 +60,38 @@ struct ActivityPlan: Sendable {
     func errorKind(in hub: HubID) -> String { "\(ProcessKind.activity) \(hub) \(name)" }
 
     /// Makes one attempt.
-    func run(_ send: KeptSend, _ context: ActivityContext, with codec: Codec) async -> ActivityReport.End {
+    ///
+    /// - Returns: its end, and why the activity cannot be decoded or its answer cannot be kept.
+    func run(_ send: KeptSend, _ context: ActivityContext, with codec: Codec) async -> (
+        end: ActivityReport.End, fault: String?
+    ) {
+        let activity: any Activity
+        do { activity = try decode(send.call, codec) } catch { return (.notBegun, Instances.text(of: error)) }
         do {
-            let output: any Sendable = try await decode(send.call, codec).run(context)
-            if send.then == nil { return .value([]) }
-            let bytes =
-                if let output = output as? any Encodable { try? codec.encode(output) } else {
-                    try? codec.encode(Int?.none)
-                }
-            return .value(bytes.flatMap { $0.count <= Limits.keptReplyBytes ? $0 : nil } ?? [])
+            let output: any Sendable = try await activity.run(context)
+            if send.then == nil { return (.value([]), nil) }
+            guard let output = output as? any Encodable else { return kept(Int?.none, codec) }
+            return kept(output, codec)
         } catch {
             let text = Instances.text(of: error)
-            guard errors.contains(error) else { return .failed(text) }
+            guard errors.contains(error) else { return (.failed(text), nil) }
             let kind = errorKind(in: send.receiver.hub)
             let form = errors.encoded(error, with: codec).flatMap { $0.bytes.count <= Limits.keptReplyBytes ? $0 : nil }
             // An error that cannot be kept is still final, and arrives as a `RemoteError`.
             let encoded = EncodedError(
                 kind: kind, type: form?.name ?? "\(Swift.type(of: error))", bytes: form?.bytes ?? [])
-            return .thrown((try? codec.encode(encoded)) ?? [], text)
+            let fault = form == nil ? "its error is too large, or cannot be encoded" : nil
+            return (.thrown((try? codec.encode(encoded)) ?? [], text), fault)
+        }
+    }
+
+    private func kept(_ output: any Encodable, _ codec: Codec) -> (end: ActivityReport.End, fault: String?) {
+        do {
+            let bytes = try codec.encode(output)
+            if bytes.count <= Limits.keptReplyBytes { return (.value(bytes), nil) }
+            return (.value([]), "its result has \(bytes.count) bytes, and may have \(Limits.keptReplyBytes)")
+        } catch {
+            return (.value([]), "its result cannot be encoded: \(Instances.text(of: error))")
         }
     }
 }

@@ -27,6 +27,7 @@ extension Records {
     }
 
     func perform(activitiesOf work: ProcessRecord.Work, for record: ProcessRecord) {
+        for loss in work.losses { log(loss, of: work.id.child) }
         let step = work.step.activities
         guard !step.isEmpty, let kind = record.state.withLock({ $0.agenda.settings.kind }) else { return }
         let holder = Holder(
@@ -56,7 +57,7 @@ extension Records {
                 claim(name, for: holder)
                 continue
             }
-            activities.track {
+            activities.track(nil, of: holder) {
                 _ = await self.tell(holder.child, of: holder.kind, [])
                 self.claim(name, for: holder)
                 self.offerPlaces(of: name)
@@ -85,16 +86,16 @@ extension Records {
     }
 
     private func giveBack(_ attempt: ActivityAttempt, of holder: Holder, _ record: ProcessRecord) {
-        activities.track {
+        activities.track(attempt, of: holder) {
             self.freePlace(of: attempt.send.call.method)
-            await self.report(attempt.report(.notBegun), of: holder, record)
+            await self.report(attempt.report(.notBegun), on: attempt.send, of: holder, record)
         }
     }
 
     // MARK: Attempts
 
     private func begin(_ attempt: ActivityAttempt, as code: ProcessCode?, of holder: Holder, _ record: ProcessRecord) {
-        let (name, running) = (attempt.send.call.method, ActivityBoard.Running())
+        let (name, running) = (attempt.send.call.method, ActivityBoard.Running(attempt: attempt))
         let isOpen = deliveries.mark.phase(of: holder.child) == .open
         let mayBegin = activities.state.withLock { state in
             guard isOpen, !state.isClosed else { return false }
@@ -105,35 +106,41 @@ extension Records {
         guard mayBegin, let plan = activities.plans[name] else { return giveBack(attempt, of: holder, record) }
         let limit = plan.terms.deadline
         let timer = calls.deadlines.add(
-            .action { running.interrupt("no answer within its deadline of \(limit)") },
+            .action { running.cancel(with: attempt.report(.failed("no answer within its deadline of \(limit)"))) },
             at: Clock.elapsed().advanced(by: limit))
-        activities.track {
-            let end = await running.end.value()
+        activities.track(attempt, of: holder) {
+            let report = await running.end.value()
             self.calls.deadlines.cancel(timer)
-            self.activities.count(end, of: name)
-            Meters.attempts(of: name.rawValue, in: self.hub.rawValue, haveAnswered: end.isFinal).increment()
-            if case .failed(let why) = end { self.log(failure: why, of: attempt, holder) }
-            await self.report(attempt.report(end), of: holder, record)
+            self.observe(report, on: attempt.send, of: holder.child)
+            await self.report(report, on: attempt.send, of: holder, record)
         }
         let strand = calls.rig?.hand.clock.beginStrand()
         // An attempt that ignores its cancellation keeps its place until it ends.
         let task = Task.detached {
-            let end = await ManualClock.Strand.$current.withValue(strand) {
+            let (end, fault) = await ManualClock.Strand.$current.withValue(strand) {
                 await withoutAdmission { await self.run(attempt, plan, as: code, of: holder) }
+            }
+            if let fault, end == .notBegun {
+                record.state.withLock { $0.agenda.cannotDecode(attempt.send, because: fault) }
+            } else if let fault {
+                self.log(.error, "the answer of an activity cannot be kept", attempt.send, of: holder.child, why: fault)
             }
             self.activities.state.withLock { state in
                 state.running[attempt.stamp] = nil
                 state.lanes[name]?.load.running -= 1
             }
             self.freePlace(of: name)
-            guard !running.end.fulfill(end), end.isFinal else { return }
-            self.activities.track { await self.report(attempt.report(end), of: holder, record) }
+            let report = attempt.report(end)
+            guard !running.end.fulfill(report), end.isFinal else { return }
+            self.activities.track(attempt, of: holder) {
+                await self.report(report, on: attempt.send, of: holder, record)
+            }
         }
         running.task.runs(task)
     }
 
     private func run(_ attempt: ActivityAttempt, _ plan: ActivityPlan, as code: ProcessCode?, of holder: Holder) async
-        -> ActivityReport.End
+        -> (end: ActivityReport.End, fault: String?)
     {
         let (send, environment) = (attempt.send, activities.environment)
         let context = ActivityContext(
@@ -147,36 +154,107 @@ extension Records {
                 context.key.toSpanAttribute(), context.attempt.toSpanAttribute()
             )
         }
-        let end = await ServiceContext.$current.withValue(span?.context) {
+        let result = await ServiceContext.$current.withValue(span?.context) {
             guard let code else { return await plan.run(send, context, with: calls.codec) }
             return await code.run { await plan.run(send, context, with: calls.codec) }
         }
-        if case .failed(let why) = end { span?.setStatus(SpanStatus(code: .error, message: why)) }
-        return end
+        if case .failed(let why) = result.end { span?.setStatus(SpanStatus(code: .error, message: why)) }
+        return result
     }
 
-    private func log(failure why: String, of attempt: ActivityAttempt, _ holder: Holder) {
-        guard failedAttempts.admits(at: Clock.elapsed()), !calls.hasCrashed else { return }
+    /// The agenda leaves an activity to the path of sends only if the node cannot run it.
+    func miss(_ send: KeptSend, of child: ChildID, _ record: ProcessRecord) -> Delivery {
+        let fault = record.state.withLock { $0.agenda.whyUndecodable(send) }
+        let why =
+            fault.map { "\(calls.name) cannot decode the activity \(send.call.method): \($0)" }
+            ?? "\(calls.name) has no activity \(send.call.method)"
+        if why != send.failures.last, failedAttempts.admits(at: Clock.elapsed()) {
+            log(.warning, "an activity waits for a release that can run it", send, of: child, why: why)
+        }
+        return .missed(why, .notExecuted)
+    }
+
+    // MARK: Logging
+
+    private func observe(_ report: ActivityReport, on send: KeptSend, of child: ChildID) {
+        if report.end == .notBegun { return }
+        if report.isInterrupted == true {
+            return log(
+                .warning, "an attempt of an activity was interrupted", send, of: child, why: "its node shut down")
+        }
+        activities.count(report.end, of: send.call.method)
+        Meters.attempts(of: send.call.method.rawValue, in: hub.rawValue, haveAnswered: report.end.isFinal).increment()
+        guard case .failed(let why) = report.end, failedAttempts.admits(at: Clock.elapsed()) else { return }
+        log(.warning, "an attempt of an activity failed", send, of: child, why: why)
+    }
+
+    private func log(_ loss: ActivityLoss, of child: ChildID) {
+        let send = loss.send
+        switch loss.cause {
+        case .givenUp: log(givenUp: send, of: child, isRateLimited: false)
+        case .cancelled: log(.info, "an activity was cancelled", send, of: child, why: "its process asked for that")
+        case .processEnded:
+            log(
+                .notice, "the answer method of an activity is not called", send, of: child, why: "its process has ended"
+            )
+        case .discarded: log(.warning, "an activity was dropped", send, of: child, why: "its process was replaced")
+        }
+    }
+
+    /// The hub ends before these processes have heard of their attempts.
+    func logUnreported() {
+        for job in activities.jobs.values {
+            guard let send = job.attempt?.send else { continue }
+            log(.warning, Self.unreported, send, of: job.child, why: "its node shut down")
+        }
+    }
+
+    private static var unreported: Logger.Message { "the end of an attempt of an activity has not reached its process" }
+
+    /// No rate limits these lines, because each may be the only trace of an outside effect.
+    private func log(_ level: Logger.Level, _ text: Logger.Message, _ send: KeptSend, of child: ChildID, why: String) {
+        if calls.hasCrashed { return }
         let facts = [
-            "child": (attempt.send.sender ?? holder.child).rawValue, "activity": attempt.send.call.method.rawValue,
-            "key": attempt.send.receiver.child.rawValue, "attempt": "\(attempt.number)", "why": why,
+            "child": (send.sender ?? child).rawValue, "activity": send.call.method.rawValue,
+            "key": send.receiver.child.rawValue, "attempt": "\(send.failures.count)", "why": why,
         ]
-        logger.warning("an attempt of an activity failed", metadata: facts.mapValues { "\(Escaped($0))" })
+        logger.log(level: level, text, metadata: facts.mapValues { "\(Escaped($0))" })
     }
 
     // MARK: Reports
 
-    private func report(_ report: ActivityReport, of holder: Holder, _ record: ProcessRecord) async {
+    /// Whether a process of this node has an attempt on another member.
+    var awaitsReports: Bool {
+        calls.table.instances().contains { instance in
+            guard instance.owner.hub == hub, let record = instance.info.record else { return false }
+            return record.state.withLock { $0.agenda.attemptHosts }.contains { $0 != calls.incarnation && isMember($0) }
+        }
+    }
+
+    private func report(_ report: ActivityReport, on send: KeptSend, of holder: Holder, _ record: ProcessRecord) async {
         guard let bytes = try? calls.codec.encode(report) else { return }
         var reporting = ActivityReporting(hasHeir: heir(of: holder.child) != nil, at: Clock.elapsed())
+        var mayBeTaken = false
         while callbacks != nil, !calls.hasCrashed {
             let wall = wall
             if record.change({ $0.agenda.isOrphan && $0.agenda.heard(report, in: hub, at: wall) }) { return }
             let (child, kind) = reporting.asksHeir ? (holder.child.heir, ProcessKind.heir) : (holder.child, holder.kind)
             let answer = await tell(child, of: kind, bytes)
             let isInTransit = record.state.withLock { $0.agenda.isOrphan && $0.agenda.mayPassOn(report, in: hub) }
-            guard let pause = reporting.heard(answer, isInTransit: isInTransit, at: Clock.elapsed()) else { return }
-            try? await Task.sleep(for: pause)
+            if let pause = reporting.heard(answer, isInTransit: isInTransit, at: Clock.elapsed()) {
+                if answer == .missed { mayBeTaken = true }
+                try? await Task.sleep(for: pause)
+                continue
+            }
+            if answer == .missed {
+                log(.error, Self.unreported, send, of: holder.child, why: "it was out of reach for a day")
+            } else if answer == .notOwed, report.end.isFinal {
+                let why = mayBeTaken ? "the answer was repeated, and may have counted before" : "the answer is dropped"
+                log(
+                    mayBeTaken ? .info : .warning, "an activity has answered after its end", send, of: holder.child,
+                    why: why)
+            }
+            return
         }
     }
 

@@ -12,8 +12,7 @@ extension Records {
         let ended = calls.rig?.keptCalls.begin(send.call.method, of: receiver, deadline: send.deadline)
         defer { ended?() }
         let delivery = await deliveries.attempt(from: child, toHeir: send.receiver.kind == .heir) {
-            // The agenda leaves an activity to this path only if the node cannot run it.
-            if send.isActivity { return .missed("\(calls.name) has no activity \(send.call.method)", .notExecuted) }
+            if send.isActivity { return miss(send, of: child, record) }
             return await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
         }
         if case .missed(_, .unknown) = delivery, Clock.elapsed() >= end { log(cutOff: send, of: child) }
@@ -66,7 +65,7 @@ extension Records {
         ]
         log(
             send.isActivity ? "an activity was given up" : "a send was given up", send.sender ?? child, facts,
-            isRateLimited: isRateLimited)
+            isRateLimited: isRateLimited && !send.isActivity)
     }
 
     func stuckSends(atLeast time: Duration, _ request: UInt64) -> RecordMessage {

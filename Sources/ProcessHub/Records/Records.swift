@@ -106,18 +106,11 @@ final class Records: Sendable {
         state.withLock { Array($0.orphans.values) }.filter { $0.state.withLock { $0.agenda.state.sendCount > 0 } }
     }
 
-    /// A timer, a send, an activity or a commit that is under way, and began less than `time` ago.
-    func work(atMost time: Duration) -> String? {
-        if deliveries.isOn { return nil }
-        let running = calls.table.instances().compactMap { $0.owner.shownHub == hub ? $0.info.record : nil }
-        let work = (running + state.withLock { $0.orphans.values }).compactMap { $0.work(atMost: time) }.min()
-        return work ?? (activities.isWorking(atMost: time) ? "an activity is under way" : nil)
-    }
-
     /// The hub ends on this node.
     func end() {
         alarms.end()
         overdue.end()
+        logUnreported()
         activities.interruptAll()
         deliveries.end()
         let last = state.withLock { state in

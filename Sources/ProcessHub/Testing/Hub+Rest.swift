@@ -9,8 +9,50 @@ extension Hub {
     package var unfinishedWork: String? {
         guard let version = node.view?.version, runtime.isInformed else { return "it is synchronizing" }
         if let work = runtime.driver.look({ $0.unfinishedWork(inView: version) }) { return work }
-        if let work = runtime.handler.records.work(atMost: Limits.shortestSleep) { return work }
         return node.instances.hasEnded(id) ? nil : "an instance is starting or ending"
+    }
+
+    /// The timers, sends, activities and commits that go on without the clock.
+    ///
+    /// - Parameter withRetries: whether what has failed counts while it waits to be repeated.
+    package func owedWork(withRetries: Bool) -> [OwedWork] {
+        if runtime.deliveries.isOn { return [] }
+        let ofRecords = records.compactMap { record in
+            record.owedWork(withRetries: withRetries).map { OwedWork(text: $0, began: record.lastWork) }
+        }
+        return ofRecords
+            + runtime.handler.records.activities.jobs.values.map {
+                OwedWork(text: "\($0.child) is busy with an activity", began: $0.began)
+            }
+    }
+
+    /// When a record last began a timer, a send or a save.
+    package var lastWork: Instant? { records.map(\.lastWork).max() }
+
+    /// Whether a method or an activity is running.
+    package var runsCode: Bool {
+        runtime.handler.records.activities.hasRunningAttempts || node.calls.table.instances().contains(where: \.isBusy)
+    }
+
+    /// - Returns: whether there are any.
+    package func repeatMissedSends() -> Bool {
+        let senders = records.filter { $0.state.withLock { $0.agenda.repeatMissedSends() } }
+        for record in senders { record.proceed() }
+        return !senders.isEmpty
+    }
+
+    /// Wakes the sleepers that owe something, as a sweep does in production.
+    ///
+    /// - Returns: whether there may have been any.
+    package func wakeDueSleepers(isAwake: (ChildID) -> Bool) async -> Bool {
+        guard runtime.readsIndex else { return false }
+        let pass = try? await runtime.visit(0...WakeHint.time(of: node.calls.wall), isAll: true, isAwake: isAwake)
+        return pass.map { $0.hasWoken || $0.isIncomplete } ?? true
+    }
+
+    private var records: [ProcessRecord] {
+        let running = node.calls.table.instances().filter { $0.owner.shownHub == id && $0.role == .active }
+        return running.compactMap(\.info.record) + runtime.handler.records.state.withLock { $0.orphans.values }
     }
 
     package var childrenAndSystemProcesses: [RegistryEntry] {
@@ -63,6 +105,12 @@ extension Hub {
     }
 
     private func instance(_ child: ChildID) -> Instance? { node.calls.table.instance(ProcessID(hub: id, child: child)) }
+}
+
+/// A step of a process's timers, sends or activities. Its next step is another value.
+package struct OwedWork: Hashable, Sendable {
+    package let text: String
+    fileprivate let began: Instant
 }
 
 /// The state that an instance had at some moment, on its way to replicas or a store.

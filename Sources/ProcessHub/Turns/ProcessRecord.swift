@@ -48,6 +48,7 @@ final class ProcessRecord: Sendable {
         let instance: Instance?
         let now: Instant
         var step = Agenda.Step()
+        var losses: [ActivityLoss] = []
         var slices: [(node: NodeName, slice: EventSlice)] = []
         /// No copy asks for snapshots, and the journal has grown to the size of the state.
         var compacts = false
@@ -84,6 +85,7 @@ final class ProcessRecord: Sendable {
         fileprivate var isProceeding = false
         fileprivate var proceedsAgain = false
         fileprivate var lastWork = Instant.zero
+        fileprivate var lastLook: WallTime = 0
 
         var agenda: Agenda {
             _read { yield writer.agenda }
@@ -133,10 +135,16 @@ final class ProcessRecord: Sendable {
 
     var child: ChildID? { state.withLock { $0.home?.id.child } }
 
-    /// What is under way and began less than `time` ago.
-    func work(atMost time: Duration) -> String? {
+    /// When it last began a timer, a send or a save.
+    var lastWork: Instant { state.withLock { $0.lastWork } }
+
+    /// What is under way or about to be, without the clock moving on.
+    ///
+    /// - Parameter withRetries: whether what has failed counts while it waits to be repeated.
+    func owedWork(withRetries: Bool) -> String? {
         state.withLock { state in
-            guard state.agenda.isWorking, state.lastWork.duration(to: Clock.elapsed()) < time else { return nil }
+            let isOwed = withRetries ? state.agenda.owesWork(at: state.lastLook) : state.agenda.isWorking
+            guard isOwed || state.isProceeding else { return nil }
             return "\(state.home?.id.child ?? "") is busy with \(state.agenda.work)"
         }
     }
@@ -275,6 +283,8 @@ extension ProcessRecord {
             work.step = state.agenda.next(at: work.now, wall: wall, isInTurn: isInTurn, isMember: keeper.isMember)
         }
         if !acts { work.step.activities.unbegun = state.agenda.takeClaims() }
+        work.losses = state.agenda.takeActivityLosses()
+        state.lastLook = wall
         if acts, state.instance == nil { work.isDone = state.agenda.isDone }
         if work.step.touches || !work.step.timers.isEmpty || !work.step.sends.isEmpty { state.lastWork = work.now }
         if let wake = work.step.wake, state.wake.map({ $0 <= wake }) == true { work.step.wake = nil }

@@ -49,7 +49,7 @@ struct NodeTarget: ParsableArguments {
 struct DrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain", abstract: "Moves every process off a node, which takes none until `phub uncordon`.",
-        discussion: "Exits with 1 and lists the processes that could not be moved, if any.")
+        discussion: "Waits for running activities too. Exits with 1 and lists what is left on the node, if anything.")
 
     @OptionGroup var target: NodeTarget
     @Option(help: "The timeout, in seconds.") var seconds = 25.0

@@ -10,10 +10,10 @@ struct ActivityAgendaTests {
 
     private static func stamp(_ time: UInt64) -> Stamp { Stamp(time: time, incarnation: Incarnation(rawValue: 1)) }
 
-    private func agenda() throws -> Agenda {
+    private func agenda(attempts: Int = 1) throws -> Agenda {
         var settings = AgendaSettings()
         settings.activities["Pay"] = ActivityTerms(
-            attempts: 1, backOff: .seconds(1) ... .seconds(1), deadline: .seconds(60))
+            attempts: attempts, backOff: .seconds(1) ... .seconds(1), deadline: .seconds(60))
         var agenda = Agenda(origin: Self.stamp(1), settings)
         _ = agenda.begin(since: nil)
         try agenda.send(KeptCall("Pay", [0]), to: Receiver("key", of: "h", kind: .activity), start: nil)
@@ -51,6 +51,47 @@ struct ActivityAgendaTests {
         _ = agenda.heard(report, in: "h", at: 1)
         #expect(next(&agenda).isEmpty && agenda.state.allSends.first?.failures.count == 1)
         #expect(!agenda.maySleep(isStored: true, at: 1) && agenda.due == 0)
+    }
+
+    /// Makes the attempts that the agenda allows. The first three are interrupted, and the others fail.
+    private func exhaust(_ agenda: inout Agenda) throws -> [ActivityAttempt] {
+        var attempts: [ActivityAttempt] = []
+        for time in stride(from: Int64(2), to: 20, by: 2) where !next(&agenda, after: time).asks.isEmpty {
+            let wall = time * Self.second
+            _ = agenda.claim("Pay", as: Self.stamp(UInt64(time)), at: Instant(nanoseconds: wall), wall: wall)
+            try commit(&agenda)
+            let attempt = try #require(next(&agenda, after: time).attempts.first)
+            attempts.append(attempt)
+            let report = attempts.count <= 3 ? attempt.interruption : attempt.report(.failed("away"))
+            for _ in 0..<2 { _ = agenda.heard(report, in: "h", at: wall) }
+        }
+        return attempts
+    }
+
+    @Test("an interrupted attempt is made up for, unless it is the only one", arguments: [(1, 1), (2, 5)])
+    func interruptions(allowed: Int, made: Int) throws {
+        var agenda = try agenda(attempts: allowed)
+        agenda.changes = []
+        #expect(try exhaust(&agenda).map(\.number) == Array(1...made))
+        #expect(agenda.state.allSends.first?.abandoned == .unknown)
+        let changes = agenda.state.asChanges + (agenda.changes ?? [])
+        #expect(try Parcel.changes(in: changes.flatMap(Parcel.bytes(of:))) == changes)
+    }
+
+    @Test("release 1.2.0 reads an interruption as a failure, in a report and in a record")
+    func earlierRelease() throws {
+        struct Report: Codable { var key: String, attempt: Stamp, end: ActivityReport.End }
+        var agenda = try agenda()
+        let attempt = try #require(try exhaust(&agenda).first)
+        let old = try ValueDecoder().decode(Report.self, from: ValueEncoder().encode(attempt.interruption))
+        let new = try ValueDecoder().decode(ActivityReport.self, from: ValueEncoder().encode(old))
+        #expect(new == attempt.report(.failed("its node shut down")))
+
+        // It ignores the last flag, and what follows the fields that it knows.
+        var send = try #require(agenda.state.allSends.first)
+        let fields = Array(Parcel.bytes(of: .send(send)).dropFirst(2))
+        send.failures.interrupted = 0
+        #expect(fields == Array(Parcel.bytes(of: .send(send)).dropFirst(2)) + [128, 1])
     }
 
     @Test("the fields of attempts, deadlines and retries survive their encoding")

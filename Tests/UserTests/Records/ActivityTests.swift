@@ -92,17 +92,22 @@ distributed actor Checkout: Entity {
 @Suite("Activities", .live)
 struct ActivityTests {
     private let provider = Provider()
+    private let log = Logbook()
 
     private func run(nodes: Int = 1, store: TestStore = .shared, _ body: (TestCluster, Checkout) async throws -> Void)
         async throws
     {
-        let options = TestCluster.Options(logger: GuideCluster.logger)
+        let options = TestCluster.Options(logger: log.logger)
         try await withTestCluster(nodes: nodes, store: store, options: options) { [provider] in
             ($0.processes, $0.activities) = ([Checkout.self], [Debit.self, DebitOnce.self])
             $0.dependencies[Provider.self] = provider
         } body: {
             try await body($0, $0.hub[Checkout.self, "c"])
         }
+    }
+
+    private func untilLogged(_ texts: String...) async throws {
+        try await eventually { texts.allSatisfy { text in log.lines.contains { $0.hasPrefix(text) } } }
     }
 
     private func answers(of checkout: Checkout, count: Int = 1) async throws -> [String] {
@@ -155,6 +160,7 @@ struct ActivityTests {
             for other in others { _ = try await other.pay(1) }
             try await checkout.cancel(try await checkout.pay(2))
             #expect(try await answers(of: checkout) == ["notExecuted"])
+            try await untilLogged("an activity was cancelled")
             try await cluster.advance(by: .seconds(4))
             #expect(throws: HubError.self) { try cluster.host(of: others[4].id.child) }
             provider.set()
@@ -197,6 +203,7 @@ struct ActivityTests {
             try await cluster.advance(by: .seconds(15))
             #expect(try await answers(of: checkout) == ["unknown"])
             try await cluster.hub.stop(checkout.id.child)
+            try await untilLogged("an activity was given up", "the answer method of an activity is not called")
             try await cluster.advance(by: .seconds(600))
             try await eventually { provider.keys.count == 3 }
             #expect(provider.keys.sorted() == (keys + [keys[1]]).sorted())
@@ -217,6 +224,58 @@ struct ActivityTests {
             try await cluster.hub.retry(deadLetter: try #require(try await cluster.hub.deadLetters().first).id)
             try await eventually { provider.keys.count == 11 }
             #expect(Set(provider.keys).count == 1)
+        }
+    }
+
+    @Test("a drain names an attempt that outlasts it, and otherwise ends only when the answer is saved")
+    func drain() async throws {
+        provider.set(isSlow: true)
+        try await run(nodes: 2) { cluster, checkout in
+            _ = try await checkout.payOnce()
+            try await eventually { provider.keys.count == 1 }
+            let node = try cluster.hub(on: cluster.host(of: checkout.id.child)).node
+            try await eventually {
+                try await node.drain(deadline: .milliseconds(300)).failed.map(\.why) == [
+                    "its activity DebitOnce still runs here"
+                ]
+            }
+            async let receipt = node.drain(deadline: .seconds(120))
+            provider.set()
+            #expect(try await receipt.isComplete)
+            try await cluster.crash(node.name)
+            #expect(try await checkout.answers() == ["1"])
+        }
+    }
+
+    /// What a later release has made of ``DebitOnce``.
+    private struct Changed: Activity {
+        static var name: String { DebitOnce.name }
+        static var retry: ActivityRetry { .never }
+        var currency: String
+        func run(_: ActivityContext) -> Int { 0 }
+    }
+
+    @Test("an activity that a release cannot decode keeps its attempt, and runs after the rollback")
+    func undecodable() async throws {
+        func release(_ activity: any Activity.Type) -> @Sendable (inout HubConfiguration) -> Void {
+            { [provider] in
+                $0.processes = [Checkout.self]
+                $0.activities = [activity]
+                $0.dependencies[Provider.self] = provider
+            }
+        }
+        try await withTestCluster(
+            nodes: 1, store: .shared, options: .init(logger: log.logger), configure: release(Changed.self)
+        ) { cluster in
+            let checkout = cluster.hub[Checkout.self, "c"]
+            let keys = [try await checkout.payOnce(), try await checkout.payOnce()]
+            try await cluster.settle()
+            try await untilLogged("an activity waits for a release")
+            let pending = try await cluster.hub.pending(of: checkout.id.child).activities
+            #expect(pending.map(\.attempts) == [0, 0] && pending.first?.lastError?.contains("currency") == true)
+            try await checkout.cancel(keys[0])
+            try await cluster.deploy(release(DebitOnce.self))
+            #expect(try await answers(of: checkout, count: 2) == ["notExecuted", "1"] && provider.keys == [keys[1]])
         }
     }
 

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+// What a node that drains or leaves does about the attempts of activities.
+
+extension HubRuntime {
+    /// Waits for the running attempts while their processes can still take the answers, because other nodes may be leaving
+    /// too. If one stays, the processes move after half of the time, and the attempts go on.
+    func awaitActivities(by end: Instant) async {
+        let activities = handler.records.activities
+        let began = Clock.elapsed()
+        let half = began.advanced(by: began.duration(to: end) / 2)
+        await activities.close(waitingUntil: half)
+        // Members that are stopped together hear of each other only after a moment.
+        await awaitReports(until: min(half, began.advanced(by: Limits.pauseLimit))) { !isLast }
+        guard isLast else { return }
+        await activities.finish(by: end)
+        // No successor could take the reports of the members that leave beside this one.
+        await awaitReports(until: end.advanced(by: .zero - Limits.pauseLimit)) { isLast }
+    }
+
+    /// Waits while a process of this node has an attempt on another member.
+    private func awaitReports(until end: Instant, while isNeeded: () -> Bool) async {
+        while isNeeded(), !isOver, Clock.elapsed() < end, handler.records.awaitsReports {
+            _ = await Latch().wait(atMost: Limits.drainLook)
+        }
+    }
+
+    /// Waits until this node's attempts have ended and are reported, or the node is no longer drained. It cancels none.
+    ///
+    /// - Parameter staying: the processes that have not moved. They may begin attempts for ever, so their later ones do
+    ///   not count.
+    /// - Returns: the other processes that still have an attempt here.
+    func awaitAttempts(by end: Instant, staying: Set<ChildID>) async -> [DrainReceipt.Failed] {
+        let began = Clock.elapsed()
+        var awaited: [ActivityBoard.Job] {
+            handler.records.activities.jobs.values.filter {
+                $0.attempt != nil && ($0.began <= began || !staying.contains($0.child))
+            }
+        }
+        while !awaited.isEmpty, !isOver, Clock.elapsed() < end {
+            // The view takes a moment to show a drain.
+            let isDrained = members.contains { $0.name == calls.name && $0.service == .draining }
+            guard isDrained || began.duration(to: Clock.elapsed()) < Limits.operationGrace,
+                (try? await Task.sleep(for: Limits.drainLook)) != nil
+            else { break }
+        }
+        var named = staying
+        return awaited.sorted { $0.child < $1.child }.compactMap { job in
+            guard let name = job.attempt?.send.call.method, named.insert(job.child).inserted else { return nil }
+            return DrainReceipt.Failed(hub: id, child: job.child, why: "its activity \(name) still runs here")
+        }
+    }
+}
