@@ -59,6 +59,14 @@ extension Agenda {
     }
 }
 
+extension LibraryState {
+    /// Whether a call has set a timer, sent or published. Answers that are kept for repeats do not count.
+    package var showsWork: Bool {
+        !sends.isEmpty || !endedSends.isEmpty || events.end != .start
+            || timers.values.contains { $0.setter != .initializer && $0.name != KeptTimer.expiryName }
+    }
+}
+
 extension Duration {
     /// In whole nanoseconds, as a record keeps it.
     fileprivate var eighth: Duration { .nanoseconds(wholeNanoseconds / 8) }

@@ -80,6 +80,9 @@ package struct RecordContents: Sendable {
     package private(set) var rest: [RecordChange] = []
     /// Whether this is only what follows the position.
     package let isAppended: Bool
+    /// Whether `state` is that of an entity which no call has changed. A record says so by a blank state just before it.
+    /// Earlier releases read the last state alone, and lose the blank one with their first change.
+    package private(set) var isUnchanged = false
 
     /// - Parameter position: what is left out, if the state contains it.
     package init(_ handed: HandedState, after position: JournalPosition? = nil) throws(WireFault) {
@@ -89,15 +92,19 @@ package struct RecordContents: Sendable {
             return
         }
         var (state, changes, rest) = (self.state, self.changes, self.rest)
+        var followsBlank = false
         try RecordForm.read(handed, after: isAppended ? position : nil) { change in
             switch change {
-            case .state(let version, let bytes): (state, changes) = ((version, bytes), [])
+            case .state(let version, let bytes):
+                followsBlank = state?.bytes == HandedState.blankBytes
+                (state, changes) = ((version, bytes), [])
             case .change(let version, let bytes): changes.append((version, bytes))
             default: rest.append(change)
             }
         }
         guard state != nil || isAppended else { throw WireFault(.truncated, at: 0) }
         (self.state, self.changes, self.rest) = (state, changes, rest)
+        isUnchanged = followsBlank && changes.isEmpty
     }
 
     package var library: LibraryState { rest.reduce(into: LibraryState()) { $0.apply($1) } }

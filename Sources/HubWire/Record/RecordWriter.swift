@@ -22,6 +22,8 @@ package struct RecordWriter: Sendable {
     package var isOutdated = false
     /// The process's state could not be written anew, and that is not tried again until the journal has this size.
     private var retryBytes = 0
+    /// See ``RecordContents/isUnchanged``.
+    private var isUnchanged = false
 
     package init(_ agenda: Agenda, isJournaled: Bool, leastJournalBytes: Int = Limits.leastJournalBytes) {
         self.agenda = agenda
@@ -40,7 +42,14 @@ package struct RecordWriter: Sendable {
             agenda.adopt(contents.library, initialTimers: state.initialTimers)
         }
         lastState = isJournaled ? nil : contents.state ?? lastState
+        if contents.state != nil || !contents.changes.isEmpty { isUnchanged = contents.isUnchanged }
         keep(state)
+    }
+
+    /// Call this before each snapshot of an entity.
+    package mutating func note(isUnchanged: Bool) {
+        if isUnchanged != self.isUnchanged { forgetJournal() }
+        self.isUnchanged = isUnchanged
     }
 
     /// The process's state is about to change in a way that no record shows.
@@ -96,20 +105,21 @@ package struct RecordWriter: Sendable {
     package mutating func snapshot(of state: RecordContents.Encoded, with gate: GateCopy, at now: Instant) throws
         -> HandedState
     {
-        let own = RecordChange.state(version: state.version, state.bytes)
-        guard isJournaled || !agenda.state.isEmpty else {
+        guard isJournaled || isUnchanged || !agenda.state.isEmpty else {
             forgetJournal()
             return labelled(HandedState(bytes: state.bytes, stateVersion: state.version, gate: gate))
         }
+        var own = [RecordChange.state(version: state.version, state.bytes)]
+        if isUnchanged { own.insert(.state(version: state.version, HandedState.blankBytes), at: 0) }
         let isSame = lastState.map { $0 == state } ?? false
         // Appending pays only if the library's part is most of the record, or the process's own has not changed.
         if !isJournaled, journal != nil, isSame || state.bytes.count * 4 < baseBytes, !isFull(at: now),
-            let appended = try append((isSame ? [] : [own]) + (agenda.changes ?? []), gate)
+            let appended = try append((isSame ? [] : own) + (agenda.changes ?? []), gate)
         {
             lastState = state
             return appended
         }
-        var record = try RecordForm.record(of: [own] + agenda.state.asChanges, gate: gate)
+        var record = try RecordForm.record(of: own + agenda.state.asChanges, gate: gate)
         guard record.byteCount <= Limits.stateBytes else { throw SealFault.tooLarge(record.byteCount) }
         // Otherwise a store would get a long list of keys twice: whole now, and in pieces with the next change.
         let goesOn =

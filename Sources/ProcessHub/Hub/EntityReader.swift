@@ -45,7 +45,10 @@ struct EntityReader<E: Entity>: Sendable {
 
     private func state(_ handed: HandedState, of id: ChildID) async throws -> E.State? {
         let (contents, codec) = (try RecordContents(handed), runtime.calls.stateCodec)
-        guard let own = contents.state, !handed.isRecord || !contents.library.isStopAsked else { return nil }
+        let library = contents.library
+        guard let own = contents.state, !library.isStopAsked, !contents.isUnchanged || library.showsWork else {
+            return nil
+        }
         guard contents.changes.isEmpty else {
             // Only an actor can apply a journal.
             let actor = try await unattached(id)
@@ -55,7 +58,7 @@ struct EntityReader<E: Entity>: Sendable {
         let (fresh, releases) = (await fresh(id), runtime.environment.releases)
         let state = try E.grow(own, to: fresh, after: releases, with: codec).value
         // Such an entity does not note whether it has ever changed.
-        let isUnwatched = runtime.storage == nil && entity.fields == nil && !handed.isRecord
+        let isUnwatched = runtime.storage == nil && entity.fields == nil && !library.showsWork
         return isUnwatched && fresh.flatMap(codec.comparable) == codec.comparable(state) ? nil : state
     }
 

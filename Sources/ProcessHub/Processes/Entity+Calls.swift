@@ -61,8 +61,13 @@ extension Entity {
             undo(call)
             throw error
         }
-        if call.hasRecorded { cell.state.withLock { $0.isUntouched = false } }
-        if watchesFirstChange { _ = isBlank(actorSystem.calls.stateCodec) }
+        if call.hasRecorded {
+            cell.state.withLock {
+                $0.isUntouched = false
+                $0.unchanged = nil
+            }
+        }
+        if watchesFirstChange, !isBlank(actorSystem.calls.stateCodec) { _ = isUnchanged(actorSystem.calls.stateCodec) }
         guard call.stops else { return }
         // The reply waits for the last state, and not for its erasure.
         ownRecord.state.withLock { if $0.agenda.settings.hasCopies { $0.agenda.saveStopRequest() } }

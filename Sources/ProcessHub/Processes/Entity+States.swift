@@ -17,11 +17,14 @@ extension Entity {
     private func takeState(with codec: Codec) async throws -> HandedState {
         undoChangeOutsideCalls()
         let gate = GateCopy(epoch: .none, version: 0, since: .none)
+        let isBlank = isBlank(codec)
+        let isUnchanged = isUnchanged(codec)
+        id.info?.record?.state.withLock { $0.writer.note(isUnchanged: isUnchanged) }
         var taken =
-            isBlank(codec)
+            isBlank
             ? HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), gate: gate)
             : try await snapshot(with: codec)
-        taken.fields = fieldRow(isBlank: taken.isBlank)
+        taken.fields = fieldRow(isUnchanged: isBlank || isUnchanged)
         // It counts as overdue while users are present, so that a store wakes it if all nodes crash.
         if let info = id.info, info.entity?.presence != nil, let list = actorSystem.calls.presenceList(of: info) {
             taken.due = min(taken.due ?? .max, list.since)
@@ -30,11 +33,11 @@ extension Entity {
     }
 
     /// `nil` unless the hub's store has a use for it.
-    private func fieldRow(isBlank: Bool) -> FieldRow? {
+    private func fieldRow(isUnchanged: Bool) -> FieldRow? {
         guard let info = id.info, info.environment?.store == .indexing, let plan = info.entity?.kind.entity,
             let fields = plan.fields, id.child.rawValue.utf8.starts(with: fields.start)
         else { return nil }
-        if isBlank || info.record?.state.withLock({ $0.agenda.state.isStopAsked }) == true { return fields.leftOut }
+        if isUnchanged || info.record?.state.withLock({ $0.agenda.state.isStopAsked }) == true { return fields.leftOut }
         return fields.row(of: Self.fieldTable(in: plan).values(of: state))
     }
 
@@ -49,11 +52,25 @@ extension Entity {
         guard let info = id.info, let cell = info.entity, cell.state.withLock({ $0.isUntouched && $0.mayBeBlank }),
             let fresh = freshState
         else { return false }
-        let isBlank =
-            info.record?.state.withLock { $0.agenda.isBlank } != false
-            && (try? codec.encode(state) == codec.encode(fresh)) == true
-        cell.state.withLock { $0.isUntouched = isBlank }
+        let hasRecord = info.record?.state.withLock { $0.agenda.isBlank } == false
+        let isBlank = !hasRecord && (try? codec.encode(state) == codec.encode(fresh)) == true
+        cell.state.withLock {
+            $0.isUntouched = isBlank
+            if hasRecord { $0.unchanged = fresh }
+        }
         return isBlank
+    }
+
+    /// Whether no call has changed an entity that is not blank. Call this after ``isBlank(_:)``.
+    func isUnchanged(_ codec: Codec) -> Bool {
+        guard let info = id.info, let cell = info.entity, let kept = cell.state.withLock({ $0.unchanged }),
+            let first = kept as? State
+        else { return false }
+        let isUnchanged =
+            info.record?.state.withLock { $0.agenda.state.showsWork } == false
+            && (try? codec.encode(state) == codec.encode(first)) == true
+        if !isUnchanged { cell.state.withLock { $0.unchanged = nil } }
+        return isUnchanged
     }
 }
 

@@ -218,6 +218,9 @@ extension Handover {
             throw UnreadableState(of: kind, error)
         }
         let state = grown?.value
+        if state != nil || !contents.changes.isEmpty {
+            info.entity?.state.withLock { $0.unchanged = contents.isUnchanged ? state.map { $0 as any Sendable } : nil }
+        }
         info.record?.state.withLock { $0.writer.forgetJournal() }
         try await process.whenLocal { process in
             guard let state else { return }

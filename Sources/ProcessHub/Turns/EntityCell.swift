@@ -55,6 +55,8 @@ final class EntityCell: Sendable {
         var unknown: [ValueTree.Entry] = []
         /// No snapshot has found a change, in the whole life of the entity.
         var isUntouched = true
+        /// Its state, if no call has changed it and it is saved only for the library's sake, as for a refused call's key.
+        var unchanged: (any Sendable)?
         /// Its hub has a store and its id is enough to start it, or it has fields in a hub without a store.
         var mayBeBlank = false
         var call: OpenCall?
