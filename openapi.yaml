@@ -618,7 +618,7 @@ paths:
                         id: {type: string}
                         key: {type: string}
                         node: {type: [string, "null"], description: Null unless it is awake}
-                        fields: {type: object, description: "By name. Dates are ISO 8601, and integers from 2^63 on are strings"}
+                        fields: {type: object, description: "By name. Dates are ISO 8601, and decimals and integers from 2^63 on are strings"}
                         state: {description: Any JSON}
                   next: {type: [string, "null"], description: Null at the end}
                   unreadable: {type: integer, description: Those left out because their states cannot be read}
@@ -1097,7 +1097,7 @@ components:
       required: [name, type, isOptional, isCollection]
       properties:
         name: {type: string}
-        type: {type: string, enum: [text, integer, number, bool, date, uuid]}
+        type: {type: string, enum: [text, integer, number, decimal, bool, date, uuid]}
         isOptional: {type: boolean}
         isCollection: {type: boolean}
     Mismatch:

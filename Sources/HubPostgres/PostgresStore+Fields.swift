@@ -4,29 +4,46 @@ package import HubCore
 package import HubStores
 
 extension PostgresStore: FieldIndexing {
-    private static let finding = Schema.call("process_hub_find", parameters: 18)
     private static let listingGaps = Schema.call("process_hub_gaps", parameters: 7)
 
-    package func search(_ search: IndexSearch, in hub: HubID) async throws -> IndexAnswer? {
+    package func search(_ searches: [IndexSearch], in hub: HubID) async throws -> IndexAnswer? {
         guard try await database.mayIndex() else { return nil }
+        // A search without tags has no gaps.
+        let all = searches.enumerated().flatMap { place, search in
+            scope(of: search.fields, place == 0 ? search.tags : [], in: hub) + parameters(of: search)
+        }
+        var answer = IndexAnswer()
+        var counts: [Int: Int] = [:]
+        let isSplit = searches.count > 1
+        for row in try await database.query(Schema.finding(searches: searches.count), all, columns: isSplit ? 4 : 3) {
+            switch String(decoding: row[0], as: UTF8.self) {
+            case "match":
+                let search = isSplit ? number(row[3]) : 0
+                answer.matches.append((row[1], row[2]))
+                counts[search, default: 0] += 1
+                if counts[search] == searches.dropFirst(search).first?.limit { answer.ends.append(row[1]) }
+            case "gap": answer.gaps.append(child(at: row[1]))
+            default: answer.count += number(row[1])
+            }
+        }
+        return answer
+    }
+
+    private func parameters(of search: IndexSearch) -> [PostgresParameter] {
         let (tests, how) = (search.tests, search.limit == nil ? "count" : search.isDescending ? "down" : "up")
-        let parameters: [PostgresParameter] = [
+        return [
             .number(Int64(Limits.scannedEntities + 1)), .bytes(search.range.low), .bytes(search.range.high),
             .list(tests.map(\.needle)), .list(tests.map(\.range.low)), .list(tests.map(\.range.high)),
             .list(tests.map { $0.isInside ? Array("y".utf8) : [] }), .bytes(Array(how.utf8)),
             .number(Int64(search.cut ?? 0)), .bytes(search.sortTag), .bytes(search.after),
             .number(Int64(search.limit ?? 0)), .number(Int64(search.stateBytes)),
         ]
-        var answer = IndexAnswer()
-        let all = scope(of: search.fields, search.tags, in: hub) + parameters
-        for row in try await database.query(Self.finding, all, columns: 3) {
-            switch String(decoding: row[0], as: UTF8.self) {
-            case "match": answer.matches.append((row[1], row[2]))
-            case "gap": answer.gaps.append(child(at: row[1]))
-            default: answer.count = number(row[1])
-            }
-        }
-        return answer
+    }
+
+    package func values(after prefix: [UInt8], in hub: HubID, limit: Int) async throws -> [[UInt8]] {
+        guard try await database.mayIndex() else { return [] }
+        let parameters: [PostgresParameter] = [.name(cluster), .name(hub), .bytes(prefix), .number(Int64(limit))]
+        return try await database.query(Schema.listingValues, parameters).map { Array($0[0].dropFirst(prefix.count)) }
     }
 
     package func gaps(in fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) async throws -> (

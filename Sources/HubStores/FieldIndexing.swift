@@ -7,8 +7,12 @@ package import HubCore
 package protocol FieldIndexing: HubStore {
     /// Finds matches and gaps at one moment. It returns one gap more than ``Limits/scannedEntities`` at most.
     ///
+    /// - Parameter searches: they have the same gaps.
     /// - Returns: `nil` unless the store is ready for fields.
-    func search(_ search: IndexSearch, in hub: HubID) async throws -> IndexAnswer?
+    func search(_ searches: [IndexSearch], in hub: HubID) async throws -> IndexAnswer?
+
+    /// The different ways in which the entries with a prefix go on, up to their ids.
+    func values(after prefix: [UInt8], in hub: HubID, limit: Int) async throws -> [[UInt8]]
 
     /// The next states that lack any of a kind's fields, and what to pass as `after` for more.
     func gaps(in fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) async throws -> (
@@ -35,6 +39,8 @@ package protocol FieldIndexing: HubStore {
 package struct IndexAnswer: Sendable {
     /// `state` is the record's value; empty if it was too large or not asked for.
     package var matches: [(place: [UInt8], state: [UInt8])] = []
+    /// The last place of each search that has reached its limit.
+    package var ends: [[UInt8]] = []
     package var count = 0
     package var gaps: [ChildID] = []
 

@@ -50,8 +50,12 @@ extension FaultyStore: ReadingInWrites where Base: ReadingInWrites {
 }
 
 extension FaultyStore: FieldIndexing where Base: FieldIndexing {
-    func search(_ search: IndexSearch, in hub: HubID) async throws -> IndexAnswer? {
-        try await reached().search(search, in: hub)
+    func search(_ searches: [IndexSearch], in hub: HubID) async throws -> IndexAnswer? {
+        try await reached().search(searches, in: hub)
+    }
+
+    func values(after prefix: [UInt8], in hub: HubID, limit: Int) async throws -> [[UInt8]] {
+        try await reached().values(after: prefix, in: hub, limit: limit)
     }
 
     func gaps(in fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) async throws -> (

@@ -2,6 +2,7 @@
 
 #if Postgres
     import Distributed
+    import HubCore
     import HubPostgres
     import HubTesting
     import ProcessHub
@@ -27,7 +28,52 @@
         var state = Parcel()
     }
 
+    distributed actor Crate: Entity {
+        /// The highest number is the least.
+        struct Rank: RawRepresentable, Codable, Hashable, Comparable {
+            let rawValue: Int
+            static func < (one: Self, other: Self) -> Bool { one.rawValue > other.rawValue }
+        }
+        struct State: Codable { var city = "", size = Rank(rawValue: 0), rank = Rank(rawValue: 0) }
+
+        static var fields: [Field<State>] { [Field("city", \.city), Field("size", \.size), Field("rank", \.rank)] }
+        var state = State()
+        distributed func put(_ new: State) { state = new }
+    }
+
     extension PostgresTests {
+        @Test("while a large kind has the entries of 1.2, a query is right or says why it cannot be", .live)
+        func formerEntries() async throws {
+            let database = try await TestDatabase()
+            try await withTestCluster(nodes: 1) { [address = database.address] in
+                $0.processes = [Crate.self]
+                $0.store = .postgres(address)
+            } body: { cluster in
+                try await cluster.hub[Crate.self, "new"].put(.init(city: "Kiel", size: .init(rawValue: 9)))
+                let shapes = try #require(cluster.hub.fields(of: Crate.kind))
+                let tags = try FieldSet(shapes, of: Crate.kind, stateVersion: nil).tags
+                    .map { String(decoding: $0, as: UTF8.self) }
+                // These states cannot be read, so they are never filled in, and only the index can answer.
+                try await database.execute(
+                    """
+                    insert into process_hub_records (cluster, hub, part, child, version, value, layout, entries)
+                    select cluster, hub, part, convert_to('Crate:' || n, 'UTF8'), version, 'x',
+                        convert_to('\(tags.joined())', 'UTF8'),
+                        convert_to('\(tags[0])\(tags[1])sKiel!\(tags[2])p' || lpad(to_hex(n % 3), 16, '0')
+                            || '\(tags[3])p' || lpad(to_hex(n), 16, '0'), 'UTF8')
+                    from process_hub_records, generate_series(1, 10002) n where (part, child) = ('state', 'Crate:new')
+                    """)
+                let all = cluster.hub.query(Crate.self).deadline(.seconds(120))
+                #expect(try await all.where(\.city == "Kiel").count() == 10_003)
+                #expect(try await all.where(\.size <= Crate.Rank(rawValue: 1)).count() == 6_669)
+                #expect(try await all.where(\.rank == Crate.Rank(rawValue: 5)).keys().items == ["5"])
+                #expect(try await all.sorted(by: \.size).limit(2).keys().items == ["new", "10001"])
+                #expect(
+                    await failure { try await all.sorted(by: \.rank).keys() }.contains("make its rawValue the field"))
+                #expect(await failure { try await all.where(\.city == "Köln").keys() }.contains("filling in"))
+            }
+        }
+
         @Test("a new field is filled in beside the old one, and a strange state costs only its own entity", .live)
         func backfill() async throws {
             let database = try await TestDatabase()

@@ -17,6 +17,19 @@ private distributed actor Shelf: Entity {
     distributed func add(_ item: String) { state.append(item) }
 }
 
+private distributed actor Chore: Entity {
+    enum Urgency: String, Codable, Comparable {
+        case low, high
+
+        static func < (one: Self, other: Self) -> Bool { one == .low && other == .high }
+    }
+    struct State: Codable { var urgency = Urgency.low, pay: Decimal? }
+
+    static var fields: [Field<State>] { [Field("urgency", \.urgency), Field("pay", \.pay)] }
+    var state = State()
+    distributed func put(_ new: State) { state = new }
+}
+
 @Suite("Entities over HTTP", .live)
 struct EntityRoutesTests {
     @Test("operators find, count, explain and move the entities that only another node lists")
@@ -58,7 +71,7 @@ struct EntityRoutesTests {
             #expect(rest.output.split(separator: "\n").map { $0.prefix { $0 != " " } } == ["id", "Shelf:a"])
             #expect(try await cluster.phub("find", "Shelf", "count>=2", "last=x=\u{1B}&y", "--count").output == "1\n")
             for (query, reason) in [
-                ("where=size=1", "has items, count, last"), ("where=count=x", "integer"), ("sort=last", "no order"),
+                ("where=size=1", "has items, count, last"), ("where=count=x", "integer"), ("sort=items", "no order"),
             ] {
                 let answer = try await cluster.send(.GET, "/v1/entities?kind=Shelf&\(query)")
                 #expect(answer.status == 400 && answer.text.contains(reason), "\(answer.text)")
@@ -71,6 +84,27 @@ struct EntityRoutesTests {
             #expect(keys.contains("Shelf:c") && !keys.contains("rum"))
             for path in ["?kind=Shelf&sort=count", "?kind=Shelf&states=true", "/count?kind=Shelf&where=last=rum"] {
                 #expect(try await cluster.send(.GET, "/v1/entities\(path)", token: reader).status == 403)
+            }
+        }
+    }
+
+    @Test("operators compare as the fields' types do")
+    func types() async throws {
+        try await AdminCluster.run(["a"]) {
+            $0.processes.append(Chore.self)
+            $0.store = MemoryStore()
+        } _: { cluster async throws in
+            let states: [Chore.State] = [.init(pay: 10), .init(urgency: .high, pay: 9.5), .init(urgency: .high)]
+            for (key, state) in states.enumerated() { try await cluster.hubs[0][Chore.self, "\(key)"].put(state) }
+            for (query, keys) in [
+                ("where=urgency%3E=high", "12"), ("sort=urgency", "012"), ("sort=pay", "210"),
+                ("where=pay=9.50", "1"), ("where=pay%3C10", "1"),
+            ] {
+                let answer = try await cluster.send(.GET, "/v1/entities?kind=Chore&\(query)").text
+                #expect(String(answer.components(separatedBy: "Chore:").dropFirst().compactMap(\.first)) == keys)
+            }
+            for condition in ["urgency%3Emild", "pay=1,5", "pay%3Enull"] {
+                #expect(try await cluster.send(.GET, "/v1/entities?kind=Chore&where=\(condition)").status == 400)
             }
         }
     }

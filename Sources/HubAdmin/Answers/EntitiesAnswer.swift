@@ -54,7 +54,7 @@ extension JSONValue {
         case .date(let seconds):
             let milliseconds = Int64(exactly: ((seconds + FieldValue.secondsBefore2001) * 1_000).rounded())
             self = milliseconds.map { .string(ShownTime.text($0)) } ?? .null
-        case .text(let text): self = .string(text)
+        case .text(let text), .decimal(let text): self = .string(text)
         case .list(let elements): self = .array(elements.map(Self.init(field:)))
         }
     }

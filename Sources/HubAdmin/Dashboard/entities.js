@@ -32,9 +32,9 @@ function offer(select, options, chosen) {
 }
 
 /** @param {Field} field */
-function comparisons({ isOptional, isCollection }) {
+function comparisons({ isCollection }) {
     if (isCollection) return [["contains", "~"]];
-    return ["=", "!=", ...(isOptional ? [] : ["<", "<=", ">", ">="])].map((sign) => [sign, sign]);
+    return ["=", "!=", "<", "<=", ">", ">="].map((sign) => [sign, sign]);
 }
 
 /**
@@ -77,7 +77,7 @@ function showForm(kinds, kind, address) {
     const hasHubs = kinds.some(({ hub }) => hub !== kind.hub);
     const options = kinds.map(({ name, hub }) => [hasHubs ? `${name} in ${hub}` : name, `${hub}\n${name}`]);
     offer($("query-kind"), options, `${kind.hub}\n${kind.name}`);
-    const ordered = fields.filter((field) => !field.isOptional && !field.isCollection);
+    const ordered = fields.filter((field) => !field.isCollection);
     offer($("query-sort"), [["key", ""], ...ordered.map(({ name }) => [name, name])], address.sort);
     $("query-order").value = address.order || "";
     $("query-order").disabled = !$("query-sort").value;

@@ -86,13 +86,21 @@ struct EntityRoutes: Sendable {
     private static func value(_ text: String, of field: FieldShape) -> FieldValue? {
         if field.isOptional, text == "null" { return FieldValue.none }
         return switch field.scalar {
-        case .text: .text(field.isOptional && text == "\"null\"" ? "null" : text)
+        case .text: .text(field.isOptional && text == "\"null\"" ? "null" : text.composed)
         case .integer: Int64(text).map { .integer(Int128($0)) } ?? UInt64(text).map { .integer(Int128($0)) }
         case .number: Double(text).map(FieldValue.number)
+        case .decimal: isDecimal(text) ? .decimal(text) : nil
         case .bool: Bool(text).map(FieldValue.bool)
         case .date: ShownTime.date(text).map { .date($0.timeIntervalSinceReferenceDate) }
         case .uuid: UUID(uuidString: text).map { .text($0.uuidString) }
         }
+    }
+
+    /// Foundation would read `1,5` as 1.
+    private static func isDecimal(_ text: String) -> Bool {
+        let parts = text.dropFirst(text.first == "-" ? 1 : 0).split(separator: ".", omittingEmptySubsequences: false)
+        let hasOnlyDigits = parts.allSatisfy { !$0.isEmpty && $0.allSatisfy { $0.isASCII && $0.isNumber } }
+        return text == "NaN" || (parts.count <= 2 && hasOnlyDigits && Decimal(string: text) != nil)
     }
 
     private func unknown(_ name: String, _ fields: [FieldShape]) -> HubError {

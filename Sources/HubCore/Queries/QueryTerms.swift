@@ -12,20 +12,31 @@ package struct QueryTerms: Sendable {
         let field: Int
         let comparison: Comparison
         let value: FieldValue
+        /// The bytes of the values that match, or for `notEqual` of those that do not.
+        private(set) var range: ByteRange
+        /// Whether the value is a text that an index cannot tell from all others.
+        let isLong: Bool
 
         package init(_ field: Int, _ comparison: Comparison, _ value: FieldValue) {
-            // An infinite bound keeps its meaning.
-            (self.field, self.comparison, self.value) = (field, comparison, comparison.isOrder ? value : value.finite)
+            self.field = field
+            self.comparison = comparison
+            self.value = value
+            let bytes = value.wholeBytes
+            range = value.isNaN ? ByteRange(low: [FieldValue.last]) : Self.range(comparison, bytes)
+            isLong = FieldValue.cutText(at: bytes) != nil
         }
 
-        /// The bytes of the values that match, or for `notEqual` of those that do not.
-        var range: ByteRange {
-            switch value {
-            case .number(let number) where number.isNaN, .date(let number) where number.isNaN:
-                return ByteRange(low: [FieldValue.last], high: [FieldValue.last])
-            default: break
-            }
-            let (at, after) = (value.bytes, value.bytes + [FieldValue.last])
+        /// What the entries of all matches fulfil; `nil` if they may be any.
+        var inIndex: Condition? {
+            guard isLong else { return self }
+            if comparison == .notEqual { return nil }
+            var wider = self
+            wider.range = Self.range([.less: .atMost, .greater: .atLeast][comparison] ?? comparison, value.bytes)
+            return wider
+        }
+
+        private static func range(_ comparison: Comparison, _ at: [UInt8]) -> ByteRange {
+            let after = at + [FieldValue.last]
             return switch comparison {
             case .equal, .notEqual, .contains: ByteRange(low: at, high: after)
             case .less: ByteRange(low: [FieldValue.first], high: at)
@@ -50,28 +61,27 @@ package struct QueryTerms: Sendable {
     package var isPlain: Bool { conditions.isEmpty && sort == nil && limit != nil }
 
     func check(against fields: FieldSet) throws(HubError) {
-        func check(_ isValid: Bool, _ rule: @autoclosure () -> String, _ code: HubError.Code = .invalidConfiguration)
-            throws(HubError)
-        {
-            if !isValid { throw HubError(code, "a query of \(fields.kind): \(rule())", outcome: .notExecuted) }
+        func check(_ isValid: Bool, _ rule: @autoclosure () -> String) throws(HubError) {
+            if isValid { return }
+            throw HubError(.invalidConfiguration, "a query of \(fields.kind): \(rule())", outcome: .notExecuted)
         }
         let most = Limits.queryPage.most
         try check((1...most).contains(limit ?? 1), "the limit must be from 1 to \(most), not \(limit ?? 0)")
         try check(conditions.count <= Limits.queryConditions, "it has more than \(Limits.queryConditions) conditions")
         for field in conditions.filter(\.comparison.isOrder).map(\.field) + [sort].compactMap(\.self) {
             let shape = fields.shapes[field]
-            try check(
-                shape.hasOrder, "\(shape.name) is \(shape.isList ? "a collection" : "optional"), and has no order")
+            try check(shape.hasOrder, "\(shape.name) is a collection, and has no order")
         }
         for condition in conditions {
             let shape = fields.shapes[condition.field]
             try check(
                 shape.isList == (condition.comparison == .contains),
                 "\(shape.name) is \(shape.isList ? "a collection, so use" : "no collection, so do not use") contains")
-            guard case .text(let text) = condition.value else { continue }
+            guard condition.comparison.isOrder else { continue }
+            try check(shape.has(condition.value), "the bound is no value of the type of \(shape.name)")
             try check(
-                text.utf8.count <= Limits.fieldText.compared,
-                "a text to compare with \(shape.name) has more than \(Limits.fieldText.compared) bytes", .tooLarge)
+                condition.value != .none || shape.operators.order?(.none, .less, .none) != nil,
+                "the bound of \(shape.name) cannot be nil")
         }
     }
 }

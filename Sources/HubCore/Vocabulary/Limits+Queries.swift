@@ -4,8 +4,13 @@
 extension Limits {
     /// The fields of a kind, and the bytes of a field's name.
     package static let fields = (count: 32, nameBytes: 63)
-    /// Where a field's text is cut, and how long that of a condition may be, so that equality stays exact.
-    package static let fieldText = (stored: 256, compared: 250)
+    /// Where an index cuts a text.
+    package static let fieldTextBytes = 256
+    /// A cursor holds more than `usual` bytes of a sorted text only if the next page begins with the same.
+    package static let cursorBytes = (usual: 800, most: 1 << 20)
+    /// The searches that a query becomes if it asks for each value of a type with its own order, and how often it
+    /// begins again because new values have appeared.
+    package static let querySplit = (searches: 64, attempts: 3)
     /// A collection with more elements or bytes is not indexed.
     package static let fieldList = (elements: 1_000, bytes: 64 << 10)
     package static let queryConditions = 32

@@ -198,6 +198,33 @@ extension Schema {
         end $$;
         """
 
+    /// One statement, so that all searches share a snapshot. If they are several, a fourth column numbers them.
+    static func finding(searches: Int) -> String {
+        if searches == 1 { return call("process_hub_find", parameters: 18) }
+        let calls = (0..<searches).map { search in
+            let parameters = (1...18).map { "$\(18 * search + $0)" }.joined(separator: ", ")
+            return "select *, int8send(\(search)) from process_hub_find(\(parameters))"
+        }
+        return "select * from (\(calls.joined(separator: " union all "))) found"
+    }
+
+    /// Reads one entry for each value.
+    static let listingValues = """
+        select value from (
+            with recursive listed (value) as (
+                select \(firstValue(from: "$3::bytea"))
+                union all select \(firstValue(from: "value || '!'::bytea")) from listed where value is not null)
+            select value from listed where value is not null limit $4) found
+        """
+
+    private static func firstValue(from start: String) -> String {
+        """
+        (select substring(entry for position(' '::bytea in entry) - 1) from process_hub_entries
+        where scope = process_hub_lock($1, $2) and entry >= \(start) and entry < $3::bytea || '\\x7f'::bytea
+        order by entry limit 1)
+        """
+    }
+
     /// Gives fields to the states that have not changed since they were read, and returns those states. It keeps the
     /// fields that only another release has, or else two releases would undo each other's work. It waits for no row.
     private static let fill = """

@@ -89,7 +89,7 @@ extension Entity {
                 former.newName.map { !$0.isEmpty && !$0.contains(".") } ?? true,
                 "the new name of \(former.path) must be a name without a path: move a property with migrate(_:)")
         }
-        let table = try FieldTable(fields, of: kind)
+        let table = try FieldTable(fields, of: kind, stateVersion: stateVersion)
         let presence = (self as? any PresenceTracking.Type).map {
             MethodPlan(
                 kind: kind, name: MethodName(PresenceReport.name), identifier: "", isIdempotent: true,

@@ -16,7 +16,7 @@ extension Hub {
 /// | Code | If |
 /// |---|---|
 /// | `invalidConfiguration` | A key path is no field, the field does not suit its use, or the limit or cursor is wrong |
-/// | `tooLarge` | It would read more than 10 000 entities without an index, or a text has more than 250 bytes |
+/// | `tooLarge` | It would read more than 10 000 states, because no index can decide it |
 /// | `overloaded` | More than 10 000 entities lack one of its fields. Try again when the hub has filled it in |
 /// | `undecodableResult` | A state cannot be read. See ``allowingGaps()`` |
 /// | `notStored`, `deadlineExceeded` | The store or a member does not answer |
@@ -50,6 +50,8 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     }
 
     /// Sorts by a field instead of by key, and replaces an earlier order. The key breaks ties, in the same direction.
+    ///
+    /// `nil` counts as the least value, and NaN as the next.
     public func sorted<Value>(by field: KeyPath<E.State, Value>, _ order: QueryOrder = .ascending) -> Query {
         with { $0.sort = (field, order) }
     }

@@ -44,3 +44,23 @@ public func > <State, Value: Comparable>(field: KeyPath<State, Value>, value: Va
 public func >= <State, Value: Comparable>(field: KeyPath<State, Value>, value: Value) -> QueryCondition<State> {
     QueryCondition(field, .atLeast, value)
 }
+
+/// The condition that an optional field is not `nil`, and less than a value.
+public func < <State, Value: Comparable>(field: KeyPath<State, Value?>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .less, value)
+}
+
+/// The condition that an optional field is not `nil`, and at most a value.
+public func <= <State, Value: Comparable>(field: KeyPath<State, Value?>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .atMost, value)
+}
+
+/// The condition that an optional field is not `nil`, and greater than a value.
+public func > <State, Value: Comparable>(field: KeyPath<State, Value?>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .greater, value)
+}
+
+/// The condition that an optional field is not `nil`, and at least a value.
+public func >= <State, Value: Comparable>(field: KeyPath<State, Value?>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .atLeast, value)
+}

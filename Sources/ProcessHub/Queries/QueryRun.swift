@@ -117,29 +117,105 @@ struct QueryRun<E: Entity>: Sendable {
 // MARK: - Sources
 
 extension QueryRun {
+    private typealias Found = (plan: IndexPlan, answer: IndexAnswer)
+
     /// - Returns: `false` if no index can answer.
     private mutating func search() async throws -> Bool {
         guard !machine.fields.shapes.isEmpty, let index = runtime.fieldIndex else { return false }
-        var search = machine.search
-        search.stateBytes = wantsStates ? Limits.readInWriteBytes : 0
-        guard let answer = try await index.search(search, in: runtime.id) else { return false }
-        if !answer.gaps.isEmpty { runtime.state.withLock { $0.gapsMet }.open() }
-        guard answer.gaps.count <= Limits.scannedEntities else {
-            if machine.terms.isPlain { return false }
-            let left = max(runtime.state.withLock { $0.gaps[kind] } ?? 0, answer.gaps.count)
-            throw failure(.overloaded, "about \(left) entities lack one of its fields, which the hub is filling in")
+        guard var found = try await ask(index, in: machine.fields) else { return false }
+        if !found.answer.gaps.isEmpty { runtime.state.withLock { $0.gapsMet }.open() }
+        if found.answer.gaps.count > Limits.scannedEntities, let former = try await formerFields(in: index) {
+            found = try await ask(index, in: former) ?? found
         }
-        machine.counted(answer.count)
-        for (place, value) in answer.matches {
+        var widenings = 0
+        while found.answer.gaps.count <= Limits.scannedEntities {
+            if found.plan.needsAll, found.answer.matches.count > Limits.scannedEntities { throw tooLarge(found.plan) }
+            var attempt = self
+            try await attempt.take(found)
+            if found.answer.ends.allSatisfy(attempt.machine.isSettled) {
+                self = attempt
+                return true
+            }
+            widenings += 1
+            guard let wider = try await ask(index, in: found.plan.searches[0].fields, widenings) else { return false }
+            found = wider
+        }
+        if machine.terms.isPlain { return false }
+        let left = max(runtime.state.withLock { $0.gaps[kind] } ?? 0, found.answer.gaps.count)
+        throw failure(
+            .overloaded,
+            "about \(left) entities lack one of its fields, which the hub is filling in. It cannot do that for a state "
+                + "of a later version, a very large collection, or a value that hashes unlike its raw value")
+    }
+
+    private func ask(_ index: any FieldIndexing, in fields: FieldSet, _ widenings: Int = 0) async throws -> Found? {
+        var stored = try await values(of: machine.fieldsToList, in: fields, index)
+        var attempts = 0
+        while true {
+            var plan = machine.plan(in: fields, stored: stored)
+            if wantsStates, plan.searches.count == 1, !plan.needsAll {
+                plan.searches[0].stateBytes = Limits.readInWriteBytes
+            }
+            for _ in 0..<widenings where !plan.widen() { throw tooLarge(plan) }
+            guard let answer = try await index.search(plan.searches, in: runtime.id) else { return nil }
+            // The searches have missed an entity that took a new value just before them.
+            let later = try await values(of: Array(stored.keys), in: fields, index)
+            if stored.allSatisfy({ later[$0.key]?.allSatisfy($0.value.contains) == true }) { return (plan, answer) }
+            attempts += 1
+            stored = attempts < Limits.querySplit.attempts ? later : [:]
+        }
+    }
+
+    /// The values in the index, for those of the listed fields that have few.
+    private func values(of listed: [Int], in fields: FieldSet, _ index: any FieldIndexing) async throws
+        -> [Int: [[UInt8]]]
+    {
+        let most = Limits.querySplit.searches
+        var stored: [Int: [[UInt8]]] = [:]
+        for field in listed {
+            let values = try await index.values(after: fields.prefix(of: field), in: runtime.id, limit: most + 1)
+            if values.count <= most { stored[field] = values }
+        }
+        return stored
+    }
+
+    /// The fields as release 1.2 has indexed them, if that gives the right result. They serve during an upgrade.
+    private func formerFields(in index: any FieldIndexing) async throws -> FieldSet? {
+        guard let former = reader.table.formerSet, let prefixes = machine.misleadingPrefixes(in: former) else {
+            return nil
+        }
+        for prefix in prefixes {
+            guard try await index.values(after: prefix, in: runtime.id, limit: 1).isEmpty else { return nil }
+        }
+        return former
+    }
+
+    private mutating func take(_ found: Found) async throws {
+        var unread = found.answer.gaps
+        machine.counted(found.answer.count)
+        for (place, value) in found.answer.matches {
+            if found.plan.needsState(at: place) {
+                unread.append(QueryMachine<FoundState>.child(at: place))
+                continue
+            }
             // The rest of a long journal is in other records.
             let isWhole = !StoredForm.mayHavePieces(value) || (try? StoredForm.copy(from: value).runs.isEmpty) == true
             machine.found(at: place, .stored(isWhole ? value : []))
         }
-        for first in stride(from: 0, to: answer.gaps.count, by: Limits.scanBatch) {
-            let ids = Array(answer.gaps[first...].prefix(Limits.scanBatch))
+        for first in stride(from: 0, to: unread.count, by: Limits.scanBatch) {
+            let ids = Array(unread[first...].prefix(Limits.scanBatch))
             for state in try await runtime.ownStorage.storedStates(of: ids) { try await read(state.child, in: [state]) }
         }
-        return true
+    }
+
+    private func tooLarge(_ plan: IndexPlan) -> HubError {
+        let field = plan.undecided.last ?? machine.terms.sort ?? 0
+        let shape = machine.fields.shapes[field]
+        let why =
+            shape.operators.equal == nil && shape.operators.order == nil
+            ? "the index has only the first \(Limits.fieldTextBytes) bytes of \(shape.name): add a condition"
+            : "only the type of \(shape.name) can compare its many values: add a condition, or make its rawValue the field"
+        return failure(.tooLarge, "it would read more than \(Limits.scannedEntities) entities, because \(why)")
     }
 
     /// A page of all entities by key reads no more than it returns, so it has no limit.

@@ -16,7 +16,7 @@ struct FieldSetTests {
     @Test("the bytes of a row stay as databases have stored them")
     func storedForm() throws {
         let shapes = [shape("user", .text), shape("total", .integer), shape("rush", .bool), shape("due", .date)]
-        let row = try FieldSet(shapes, of: "Order").row(of: [
+        let row = try FieldSet(shapes, of: "Order", stateVersion: nil).row(of: [
             .text("b\0 é"), .integer(10), .bool(false), .date(821_692_800),
         ])
         #expect(text(row.layout) == #" SIXA@E=YP56 5gbQVG2KX[< OH\6d0?^8?0 Zjb??AA]38; ;e2bcMd>e:="#)
@@ -26,11 +26,33 @@ struct FieldSetTests {
         #expect(text(row.json) == "{\"user\":\"b\u{FFFD} é\",\"total\":10,\"rush\":false,\"due\":1800000000.0}")
     }
 
+    @Test("so do the tags of a state's version")
+    func versionedTags() throws {
+        let fields = try FieldSet([shape("user", .text)], of: "Order", stateVersion: 1)
+        #expect(text(fields.row(of: [.none]).layout) == #" SIXA@E=YP56 cXY`Gb6TM;;"#)
+        #expect(text(fields.leftOut.layout).hasSuffix(" 5gbQVG2KX[<"))
+    }
+
+    @Test("so do the bytes of values, and they can be read back")
+    func values() {
+        let cases: [(FieldValue, FieldShape.ValueType, String)] = [
+            (.text("\u{E9} "), .text, "s~c3~a9#P!"), (.integer(-2), .integer, "nfffffffffffffffe"),
+            (.number(-.infinity), .number, "d000fffffffffffff"), (.decimal("NaN"), .decimal, "A"),
+            (.decimal("-12.5"), .decimal, "N7ffe874~"), (.decimal("0"), .decimal, "O"),
+            (.decimal("0.05"), .decimal, "P7fff5!"), (.decimal("100"), .decimal, "P80031!"), (.none, .date, "!"),
+        ]
+        for (value, type, bytes) in cases {
+            #expect(text(value.wholeBytes) == bytes)
+            #expect(FieldValue(bytes: value.wholeBytes, of: type) == value)
+            #expect(FieldValue(bytes: value.wholeBytes.dropLast(), of: type) == nil)
+        }
+    }
+
     @Test("a collection that is too large is missing from the row, and the other fields are not")
     func largeCollection() throws {
         let (user, tags) = (shape("user", .text), shape("tags", .text, isList: true))
         let many = FieldValue.list((0..<300).map { .text("\($0)" + String(repeating: "x", count: 250)) })
-        let row = try FieldSet([tags, user], of: "Order").row(of: [many, .text("ada")])
-        #expect(try row == FieldSet([user], of: "Order").row(of: [.text("ada")]))
+        let row = try FieldSet([tags, user], of: "Order", stateVersion: 1).row(of: [many, .text("ada")])
+        #expect(try row == FieldSet([user], of: "Order", stateVersion: 1).row(of: [.text("ada")]))
     }
 }

@@ -49,7 +49,10 @@ struct QueryTests {
                 let (entity, sample) = (cluster.hub[Sampled.self, key], Sample(by: &chance))
                 switch Int.random(in: 0..<10, using: &chance) {
                 case 0: _ = try await entity.read()
-                case 1: await #expect(throws: (any Error).self) { try await entity.put(sample, failing: true) }
+                case 1:
+                    await #expect(throws: (any Error).self) {
+                        try await withIdempotencyKey("\(round)") { try await entity.put(sample, failing: true) }
+                    }
                 case 2 where model[key] != nil:
                     try await Bool.random(using: &chance) ? entity.leave() : cluster.hub.stop(entity.id.child)
                     model[key] = nil
@@ -72,7 +75,7 @@ struct QueryTests {
             (found, cursor) = (found + page.items, page.next)
         } while cursor != nil
         try #require(found.map(\.key) == expected.map(\.key), "\(random.text)")
-        #expect(found.map(\.state) == expected.map(\.value))
+        #expect(found.map(\.writes) == expected.map(\.value.writes))
         #expect(try await random.query.limit(1_000).keys().items == expected.map(\.key), "\(random.text)")
         #expect(try await random.query.count() == expected.count, "\(random.text)")
     }
@@ -82,7 +85,7 @@ struct QueryTests {
         try await withTestCluster(nodes: 2, store: store) {
             $0.processes = [Sampled.self]
         } body: {
-            try await compare(in: $0, queries: 4)
+            try await compare(in: $0, queries: 6)
         }
     }
 
@@ -99,7 +102,7 @@ struct QueryTests {
                 $0.processes = [Sampled.self]
                 $0.store = .postgres(address)
             } body: { cluster in
-                try await compare(in: cluster, queries: 25) { round in
+                try await compare(in: cluster, queries: 50) { round in
                     let some = "part = 'state' and random() < 0.3"
                     if round % 2 == 1 {
                         try await server.execute("update process_hub_records set value = value where \(some)")
@@ -110,6 +113,8 @@ struct QueryTests {
                     try await server.execute("select count(fields), count(*) from process_hub_entities")
                         == "\(count)|\(count)"
                 }
+                let urgent = "select count(*) from process_hub_entries where position('surgent!' in entry) > 0"
+                #expect(try await server.execute(urgent) != "0", "an enum with its own order is indexed")
                 let entries = "select sum(length(entries) - length(replace(convert_from(entries, 'UTF8'), ' ', '')))"
                 #expect(
                     try await server.execute("\(entries) from process_hub_records")
@@ -141,8 +146,7 @@ struct QueryTests {
             let cursor = try await all.limit(1).keys().next
             let cases: [(Query<Sampled>, QueryCursor?, String)] = [
                 (all.where(\.writes == 1), nil, "is not among its fields"), (all.limit(0), nil, "from 1 to 1000"),
-                (all.sorted(by: \.coupon), nil, "has no order"), (all.where(\.tags == []), nil, "use contains"),
-                (all.where(\.user == String(repeating: "x", count: 251)), nil, "more than 250 bytes"),
+                (all.sorted(by: \.tags), nil, "has no order"), (all.where(\.tags == []), nil, "use contains"),
                 (all.sorted(by: \.total), cursor, "the cursor"), (all, QueryCursor(rawValue: "zz🦀"), "the cursor"),
             ]
             for (query, cursor, reason) in cases {

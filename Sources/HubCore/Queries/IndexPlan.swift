@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// A query as a range of entries, and tests of the rows that they belong to. In an index, an entry has no space before
+/// it, and ends with a space and its entity's id.
+package struct IndexSearch: Sendable {
+    /// The first entry that begins with `needle` must exist, and be in the range or outside it.
+    package typealias Test = (needle: [UInt8], range: ByteRange, isInside: Bool)
+
+    package let fields: FieldSet
+    /// A state whose layout lacks one of these is a *gap*. It cannot be a match too.
+    package var tags: [[UInt8]] = []
+    package var range = ByteRange()
+    package var tests: [Test] = []
+    /// If the entries are in the query's order, how many of their bytes come before the place.
+    package var cut: Int?
+    /// Otherwise the tag of the sorted field, if there is one, and the place to go on from.
+    package var sortTag: [UInt8] = []
+    package var after: [UInt8] = []
+    package let isDescending: Bool
+    /// `nil` for a count.
+    package var limit: Int?
+    /// The largest state to return with its match.
+    package var stateBytes = 0
+}
+
+/// What a query asks of an index. Each entity that it may return is a gap, or a match of one search.
+///
+/// An index knows only bytes. If a field's type has its own operators and few values, there is a search for each value
+/// that they accept. Whatever else the index cannot decide is left out, and decided by reading the matches' states.
+package struct IndexPlan: Sendable {
+    /// They all have the same gaps.
+    package var searches: [IndexSearch] = []
+    /// The fields whose conditions or order are left out.
+    package fileprivate(set) var undecided: [Int] = []
+    /// Whether no match can be skipped, because the query counts them or they come in another order.
+    package fileprivate(set) var needsAll = false
+
+    /// Whether only its state tells if, and where, a match belongs in the result.
+    package func needsState(at place: [UInt8]) -> Bool { !undecided.isEmpty || FieldValue.cutText(at: place) != nil }
+
+    /// Asks for more matches.
+    ///
+    /// - Returns: `false` if that would be too many.
+    package mutating func widen() -> Bool {
+        let most = Limits.scannedEntities / searches.count + 1
+        guard let limit = searches.first?.limit, limit < most else { return false }
+        for place in searches.indices {
+            searches[place].limit = min(4 * limit, most)
+            searches[place].stateBytes = 0
+        }
+        return true
+    }
+}
+
+extension FieldSet {
+    /// How the entries of a field begin in an index.
+    package func prefix(of field: Int) -> [UInt8] { Array(members[field].tag.dropFirst()) }
+}
+
+extension QueryMachine {
+    private typealias Condition = QueryTerms.Condition
+
+    /// The fields whose stored values a plan needs, the sorted one first.
+    package var fieldsToList: [Int] {
+        var listed = terms.sort.map { ownOrder == nil ? [] : [$0] } ?? []
+        for condition in terms.conditions where !listed.contains(condition.field) {
+            let shape = fields.shapes[condition.field]
+            if !shape.isList, shape.needsOperator(for: condition) { listed.append(condition.field) }
+        }
+        return listed
+    }
+
+    /// - Parameters:
+    ///   - indexed: has the tags to search.
+    ///   - stored: all values in the index, for those ``fieldsToList`` that have few.
+    package func plan(in indexed: FieldSet, stored: [Int: [[UInt8]]]) -> IndexPlan {
+        let choices = choices(among: stored)
+        var plan = IndexPlan()
+        for condition in terms.conditions where choices[0][condition.field] == nil {
+            let needsOperator = fields.shapes[condition.field].needsOperator(for: condition)
+            if needsOperator || condition.isLong { plan.undecided.append(condition.field) }
+        }
+        plan.needsAll = terms.limit == nil && !plan.undecided.isEmpty
+        if let sort = terms.sort, ownOrder != nil, choices[0][sort] == nil {
+            plan.undecided.append(sort)
+            plan.needsAll = true
+        }
+        // Of long texts, the first and the last match may both be of no use.
+        let extra = terms.sort.map { fields.shapes[$0].scalar } == .text ? 3 : 1
+        let limit = plan.needsAll ? Limits.scannedEntities + 1 : terms.limit.map { $0 + extra }
+        for choice in choices {
+            var search = IndexSearch(fields: indexed, isDescending: terms.isDescending, limit: limit)
+            search.aim(
+                at: conditions(with: choice), sort: plan.needsAll ? nil : terms.sort,
+                after: plan.needsAll ? [] : start(with: choice))
+            plan.searches.append(search)
+        }
+        return plan
+    }
+
+    /// Whether the matches that a search has left for later cannot change the result.
+    ///
+    /// - Parameter last: the place of the last match of a search that has reached its limit.
+    package func isSettled(before last: [UInt8]) -> Bool {
+        guard isFull, let limit = terms.limit, let next = first(limit + 1).last else { return false }
+        return !precedes(beforeEqualEntries(last), next.place)
+    }
+
+    /// The combinations of stored values that the conditions accept. There is at least one, and all have the same fields.
+    private func choices(among stored: [Int: [[UInt8]]]) -> [[Int: FieldValue]] {
+        var choices: [[Int: FieldValue]] = [[:]]
+        for field in fieldsToList {
+            guard let all = stored[field], all.allSatisfy({ FieldValue.cutText(at: $0) == nil }) else { continue }
+            let shape = fields.shapes[field]
+            let values = all.compactMap { FieldValue(bytes: $0, of: shape.scalar) }
+            guard values.count == all.count, values.allSatisfy({ shape.has($0) && !$0.isNaN }) else { continue }
+            var accepted = values.filter { value in
+                terms.conditions.allSatisfy { $0.field != field || shape.accepts(value, $0) }
+                    && !(field == terms.sort && isLessThanCursor(value) == !terms.isDescending)
+            }
+            // Nothing equals NaN, but the search for it finds the gaps.
+            if accepted.isEmpty { accepted = [.number(.nan)] }
+            guard choices.count * accepted.count <= Limits.querySplit.searches else { continue }
+            choices = choices.flatMap { choice in accepted.map { choice.merging([field: $0]) { $1 } } }
+        }
+        return choices
+    }
+
+    /// `nil` for a tie, and on the first page.
+    private func isLessThanCursor(_ value: FieldValue) -> Bool? {
+        after.isEmpty ? nil : ownOrder?.isLess(value.bytes, Self.value(at: after))
+    }
+
+    private func conditions(with choice: [Int: FieldValue]) -> [Condition] {
+        var conditions = terms.conditions.compactMap { condition -> Condition? in
+            if let value = choice[condition.field] { return Condition(condition.field, .equal, value) }
+            return fields.shapes[condition.field].needsOperator(for: condition) ? nil : condition.inIndex
+        }
+        if let sort = terms.sort, let value = choice[sort] { conditions.append(Condition(sort, .equal, value)) }
+        return conditions
+    }
+
+    /// The place after which a search begins.
+    private func start(with choice: [Int: FieldValue]) -> [UInt8] {
+        guard !after.isEmpty, ownOrder != nil, let value = terms.sort.flatMap({ choice[$0] }) else {
+            return beforeEqualEntries(after)
+        }
+        return isLessThanCursor(value) == nil ? value.bytes + after.drop { $0 != FieldSet.space } : []
+    }
+
+    /// An index has long texts with the same beginning in the order of their keys, so they must be read together.
+    private func beforeEqualEntries(_ place: [UInt8]) -> [UInt8] {
+        FieldValue.cutText(at: place).map { terms.isDescending ? $0 + [FieldValue.last] : $0 } ?? place
+    }
+}
+
+extension IndexSearch {
+    /// The first condition other than `!=` chooses the entries, and the others are tests unless they narrow that range.
+    fileprivate mutating func aim(at conditions: [QueryTerms.Condition], sort: Int?, after start: [UInt8]) {
+        let first = conditions.firstIndex { $0.comparison != .notEqual }
+        // All entries in the range begin with the tag and `fixed`, and go on with a value of `ranged`.
+        var ranged = first.map { conditions[$0].field } ?? sort
+        var tag = ranged.map { fields.members[$0].tag } ?? fields.kindTag
+        var fixed: [UInt8] = []
+        var rest = conditions
+        if let first, let field = ranged, field != sort, !rest[first].comparison.isOrder, !rest[first].value.isNaN {
+            fixed = rest.remove(at: first).value.bytes
+            ranged = nil
+            if let twin = fields.members[field].twin, twin.field == sort { (tag, ranged) = twin }
+        }
+        tags = [tag]
+        for condition in rest {
+            if condition.field == ranged, condition.comparison != .notEqual {
+                range.narrow(to: condition.range)
+                continue
+            }
+            let tag = fields.members[condition.field].tag
+            let needle = condition.comparison == .contains ? tag + condition.value.bytes : tag
+            tests.append((needle, condition.range.after(tag), condition.comparison != .notEqual))
+            tags.append(tag)
+        }
+        if ranged == sort {
+            cut = tag.count - 1 + fixed.count
+            if !start.isEmpty { range.narrow(to: isDescending ? ByteRange(high: start) : ByteRange(low: start + [0])) }
+        } else {
+            sortTag = sort.map { fields.members[$0].tag } ?? []
+            after = start
+            if sort != nil { tags.append(sortTag) }
+        }
+        range = range.after(tag.dropFirst() + fixed)
+    }
+}
+
+// MARK: - The entries of release 1.2
+
+extension QueryMachine {
+    /// That release did not compose texts, and entered numbers that are not finite as `none`. Its entries still give the
+    /// right result if none begins with one of these prefixes.
+    ///
+    /// - Returns: `nil` if there is no such test for this query.
+    package func misleadingPrefixes(in former: FieldSet) -> [[UInt8]]? {
+        if let sort = terms.sort, fields.shapes[sort].scalar == .text, ownOrder == nil { return nil }
+        let used = terms.conditions.map(\.field) + [terms.sort].compactMap(\.self)
+        var prefixes = used.filter { [.number, .date].contains(fields.shapes[$0].scalar) }
+            .map { former.prefix(of: $0) + FieldValue.none.bytes }
+        for condition in terms.conditions {
+            let shape = fields.shapes[condition.field]
+            guard shape.scalar == .text, !shape.needsOperator(for: condition) else { continue }
+            let bytes = condition.value.bytes
+            if condition.comparison.isOrder || bytes.contains(UInt8(ascii: "~")) { return nil }
+            // Only these three in ASCII have another form, such as the Kelvin sign.
+            for place in bytes.indices where "K;`".utf8.contains(bytes[place]) {
+                prefixes.append(former.prefix(of: condition.field) + Array(bytes[..<place]) + [UInt8(ascii: "~")])
+            }
+        }
+        return prefixes
+    }
+}
