@@ -83,7 +83,9 @@ let package = Package(
             swiftSettings: settings),
         .executableTarget(
             name: "phub-sim",
-            dependencies: ["HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+            dependencies: [
+                "HubCore", "HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            ],
             swiftSettings: settings),
         .target(
             name: "HubTransport",
@@ -167,7 +169,7 @@ let package = Package(
         // The first thing that a newcomer builds: whatever it depends on adds to that wait.
         .executableTarget(
             name: "phub-demo",
-            dependencies: ["phubDemo", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+            dependencies: ["HubCore", "phubDemo", .product(name: "ArgumentParser", package: "swift-argument-parser")],
             swiftSettings: settings),
         // Apps compile this alone.
         .target(name: "HubClient", swiftSettings: settings),

@@ -746,6 +746,7 @@ paths:
     parameters:
       - {$ref: "#/components/parameters/id"}
       - {$ref: "#/components/parameters/hub"}
+      - {name: of, in: query, schema: {$ref: "#/components/schemas/ID"}, description: "Its process, for an activity or a send that is not listed as stuck"}
     post:
       tags: [state]
       summary: Gives up a stuck send, unless its next attempt succeeds
@@ -915,6 +916,7 @@ paths:
               properties:
                 restore: {$ref: "#/components/schemas/Run"}
                 only: {anyOf: [{$ref: "#/components/schemas/ID"}, {type: "null"}]}
+                ids: {type: [array, "null"], minItems: 1, maxItems: 1000, items: {$ref: "#/components/schemas/ID"}, description: The processes to close beside `only`}
                 removesOthers: {type: [boolean, "null"], description: Fail if a member runs an earlier release}
       responses:
         "200":

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import ArgumentParser
+package import ArgumentParser
 internal import Foundation
 public import ProcessHub
 
@@ -34,7 +34,9 @@ public enum HubNodeCommand {
     ) async {
         if CommandLine.arguments.dropFirst().first == CheckReleaseCommand.name {
             do {
-                try await CheckReleaseCommand.parse(Array(CommandLine.arguments.dropFirst(2))).check(hub, configure)
+                let words = Array(CommandLine.arguments.dropFirst(2))
+                try CheckReleaseCommand.refuseRepeatedOptions(in: words)
+                try await CheckReleaseCommand.parse(words).check(hub, configure)
                 // The code that follows expects a node to have run.
                 CheckReleaseCommand.exit()
             } catch {
@@ -42,6 +44,7 @@ public enum HubNodeCommand {
             }
         }
         do {
+            NodeOptions.warnOfRepeats(in: Array(CommandLine.arguments.dropFirst()))
             let command = try ProgramCommand.parse()
             try await NodeProgram(command.options, hub: hub, configure).run(body)
         } catch {
@@ -58,4 +61,24 @@ private struct ProgramCommand: ParsableCommand {
         version: ThisProgram.version)
 
     @OptionGroup var options: NodeOptions
+}
+
+extension ParsableCommand {
+    package static func refuseRepeatedOptions(in words: [String]) throws {
+        if let why = RepeatedOptions.complaints(about: words, parse: parseAsRoot).first { throw ValidationError(why) }
+    }
+}
+
+extension NodeOptions {
+    /// A node only warns, because a service file that overrides its own flags must still start it after an upgrade.
+    package static func warnOfRepeats(in words: [String]) {
+        var complaints = RepeatedOptions.complaints(about: words, parse: parse)
+        if words.count(where: { $0.hasPrefix("--label") }) > 1, let labels = try? parse(words).labels {
+            let repeated = Dictionary(grouping: Set(labels)) { $0.prefix { $0 != "=" } }.filter { $1.count > 1 }
+            complaints += repeated.keys.sorted().map { "--label \($0) is given several values" }
+        }
+        for complaint in complaints {
+            try? FileHandle.standardError.write(contentsOf: Data("warning: \(complaint); the last is used\n".utf8))
+        }
+    }
 }

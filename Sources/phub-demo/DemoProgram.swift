@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
+internal import HubCore
 internal import phubDemo
 
 /// `phub demo` as a program of its own, which builds without the packages for HTTP and certificates.
@@ -17,10 +18,12 @@ struct DemoProgram: AsyncParsableCommand {
     /// A node is not a subcommand, because the demo would take the options that both have.
     static func main() async {
         let arguments = CommandLine.arguments.dropFirst()
-        if arguments.first == DemoNodeCommand.configuration.commandName {
-            await DemoNodeCommand.main(Array(arguments.dropFirst()))
-        } else {
-            await main(Array(arguments))
+        let isNode = arguments.first == DemoNodeCommand.configuration.commandName
+        let command: any AsyncParsableCommand.Type = isNode ? DemoNodeCommand.self : Self.self
+        let words = Array(arguments.dropFirst(isNode ? 1 : 0))
+        if let why = RepeatedOptions.complaints(about: words, parse: { try command.parseAsRoot($0) }).first {
+            command.exit(withError: ValidationError(why))
         }
+        await command.main(words)
     }
 }

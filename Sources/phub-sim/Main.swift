@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
+internal import HubCore
 internal import HubSimulator
 
 @main
@@ -51,6 +52,14 @@ struct SimulateCommand: ParsableCommand {
     var traffic = false
     @Flag(help: "Print what a node sends in clusters of 5, 50 and 200 nodes that all run a hub.")
     var hubTraffic = false
+
+    static func main() {
+        let words = Array(CommandLine.arguments.dropFirst())
+        if let why = RepeatedOptions.complaints(about: words, parse: parseAsRoot).first {
+            exit(withError: ValidationError(why))
+        }
+        main(words)
+    }
 
     func validate() throws {
         guard seconds > 0, seconds <= 86_400 else { throw ValidationError("--seconds must be 1 to 86400") }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
+internal import HubCommand
 internal import ProcessHub
 internal import phubDemo
 internal import phubSupport
@@ -41,6 +42,12 @@ struct Phub: AsyncParsableCommand {
     /// Like the usual `main`, but a command with `--json` prints its error as the API does.
     static func main() async {
         do {
+            let words = Array(CommandLine.arguments.dropFirst())
+            if words.first == NodeCommand.configuration.commandName {
+                NodeOptions.warnOfRepeats(in: Array(words.dropFirst()))
+            } else {
+                try refuseRepeatedOptions(in: words)
+            }
             var command = try await asyncParseAsRoot()
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
         } catch {

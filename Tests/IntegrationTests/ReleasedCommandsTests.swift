@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import Foundation
+import HubCommand
 import Testing
 
 @testable import phub
@@ -29,6 +30,20 @@ struct ReleasedCommandsTests {
             // Help is told in this way.
             guard Phub.exitCode(for: error).isSuccess else { throw error }
         }
+    }
+
+    @Test(
+        "two values for a single option are refused, and lists, flags and equal values are not",
+        arguments: [
+            ("restore f --hub a --hub b", true), ("ps --status=a --json --status b --status a", true),
+            ("set-aside --limit 1 --limit 2", true), ("dev storm --kills 1 --kills 2", true),
+            ("erase x --via a --via b", true), ("restore f --id a --id b", false), ("ps --hub a --hub a", false),
+            ("stop --yes a --yes", false), ("restore --id a --id b --help", false),
+            ("call a m -- --hub a --hub b", false),
+        ])
+    func repeated(line: String, isRefused: Bool) {
+        let words = line.split(separator: " ").map(String.init)
+        #expect(((try? Phub.refuseRepeatedOptions(in: words)) == nil) == isRefused)
     }
 
     @Test("a released configuration file is read")

@@ -75,7 +75,7 @@ struct RepositoryTests {
             ),
             ("HubSQLite", ["HubCore", "HubStores", "Foundation", "GRDB"]),
             ("HubPostgres", ["HubCore", "HubStores", "CPostgres", "Foundation", "Synchronization"]),
-            ("phub-sim", ["HubSimulator", "ArgumentParser", "Synchronization", "Glibc", "Musl", "Darwin"]),
+            ("phub-sim", ["HubCore", "HubSimulator", "ArgumentParser", "Synchronization", "Glibc", "Musl", "Darwin"]),
             (
                 "HubTransport",
                 [
@@ -116,7 +116,7 @@ struct RepositoryTests {
                     "Logging", "Synchronization",
                 ]
             ),
-            ("phub-demo", ["phubDemo", "ArgumentParser"]),
+            ("phub-demo", ["HubCore", "phubDemo", "ArgumentParser"]),
             (
                 "Handoff",
                 ["ProcessHub", "Distributed", "Foundation", "Logging", "ServiceLifecycle", "Synchronization"]

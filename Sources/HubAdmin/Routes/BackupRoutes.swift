@@ -41,8 +41,9 @@ struct BackupRoutes: Sendable {
     private struct Close: AdminBody {
         var restore: String
         var only: String?
+        var ids: [String]?
         var removesOthers: Bool?
-        static let keys = ["restore", "only", "removesOthers"]
+        static let keys = ["restore", "only", "ids", "removesOthers"]
     }
 
     private struct Clear: AdminBody {
@@ -72,7 +73,8 @@ struct BackupRoutes: Sendable {
                 let (hub, body) = (try hub(of: request), try await request.body(Close.self))
                 let only = body.only.map { ChildID($0) }
                 try only?.validate()
-                let options = RestoreOptions(only: only, removesOthers: body.removesOthers ?? false)
+                var options = RestoreOptions(only: only, removesOthers: body.removesOthers ?? false)
+                options.ids = body.ids.map { Set($0.map { ChildID($0) }) }
                 let closing = try await hub.backupSite.close(hub.id, for: Self.run(body.restore), options)
                 return .json(
                     CloseAnswer(wasClosed: closing?.wasClosed ?? false, earlier: closing?.earlier.map(\.rawValue) ?? [])

@@ -68,6 +68,15 @@ extension StateRoutes {
     func giveUp(_ request: AdminRequest) async throws -> Response {
         _ = try await request.body(NoBody.self)
         let (id, hubs) = (try request.id().rawValue, try hubs.named(request.hub()))
+        if let sender = request["of"] {
+            for hub in hubs {
+                do {
+                    try await hub.giveUp(send: id, of: ChildID(sender))
+                    return .json(ChangeAnswer())
+                } catch let error as HubError where error.code == .unknownProcess {}
+            }
+            throw try unknown("open send or activity", code: "unknownSend", request)
+        }
         // A node names only so many, so younger ones could hide one that was listed.
         for seconds in [AdminLimits.stuckSeconds, 0] {
             for (hub, stuck) in await hubs.stuckSends(seconds: seconds) where stuck.send.id == id {

@@ -41,7 +41,7 @@ struct StateRoutes: Sendable {
                 return .json(ChangeAnswer())
             },
             .post("\(one)/retry", query: ["hub"]) { try await retryDeadLetter($0) },
-            .post("\(one)/give-up", query: ["hub"]) { try await giveUp($0) },
+            .post("\(one)/give-up", query: ["hub", "of"]) { try await giveUp($0) },
         ]
     }
 

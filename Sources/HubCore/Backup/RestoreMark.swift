@@ -15,13 +15,13 @@ package struct RestoreMark: Equatable, Sendable {
     /// Chosen by whoever runs the restore.
     package private(set) var restore: UInt64 = 0
     package private(set) var phase = Phase.open
-    /// The only process that it concerns; `nil` for all.
-    package private(set) var only: ChildID?
+    /// The only processes that it concerns; `nil` for all.
+    package private(set) var only: Set<ChildID>?
 
     /// The mark of a hub that was never restored.
     package init() {}
 
-    package func phase(of child: ChildID) -> Phase { only == nil || only == child ? phase : .open }
+    package func phase(of child: ChildID) -> Phase { only?.contains(child) == false ? .open : phase }
 
     package func isLater(than other: RestoreMark) -> Bool { other.version.lexicographicallyPrecedes(version) }
 
@@ -29,7 +29,7 @@ package struct RestoreMark: Equatable, Sendable {
     ///
     /// - Parameter time: on the wall clock, to outrank the marks of nodes that are away.
     /// - Returns: `nil` if its end would let callers reach what the unfinished one has left half done.
-    package func closed(by restore: UInt64, only: ChildID?, at time: UInt64) -> RestoreMark? {
+    package func closed(by restore: UInt64, only: Set<ChildID>?, at time: UInt64) -> RestoreMark? {
         guard phase == .open || only == nil || only == self.only else { return nil }
         var next = self
         (next.number, next.restore, next.phase, next.only) = (max(number &+ 1, time), restore, .closed, only)
@@ -39,6 +39,8 @@ package struct RestoreMark: Equatable, Sendable {
     package func advanced(to phase: Phase) -> RestoreMark {
         var next = self
         next.phase = phase
+        // Every release can then read it.
+        if phase == .open { next.only = nil }
         return next
     }
 }
@@ -47,20 +49,27 @@ package struct RestoreMark: Equatable, Sendable {
 
 extension RestoreMark {
     private static let format: UInt8 = 1
+    /// A line for each id. Release 1.2 ignores such a mark.
+    private static let formatOfSeveral: UInt8 = 2
 
     package var version: [UInt8] {
         [number, restore].flatMap { word in withUnsafeBytes(of: word.bigEndian) { Array($0) } } + [phase.rawValue]
     }
 
-    package var value: [UInt8] { [Self.format] + Array((only?.rawValue ?? "").utf8) }
+    package var value: [UInt8] {
+        let ids = (only ?? []).sorted().map(\.rawValue)
+        return [ids.count > 1 ? Self.formatOfSeveral : Self.format] + Array(ids.joined(separator: "\n").utf8)
+    }
 
     package init?(version: [UInt8], value: [UInt8]) {
-        guard version.count == 17, let phase = Phase(rawValue: version[16]), value.first == Self.format,
-            value.count <= Limits.nameBytes + 1
+        guard version.count == 17, let phase = Phase(rawValue: version[16]),
+            value.first == Self.format || value.first == Self.formatOfSeveral,
+            value.count <= (Limits.nameBytes + 1) * (value.first == Self.format ? 1 : Limits.restoredIDs)
         else { return nil }
         func word(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reduce(0) { $0 << 8 | UInt64($1) } }
         self.init()
         (number, restore, self.phase) = (word(version[..<8]), word(version[8..<16]), phase)
-        only = value.count > 1 ? ChildID(String(decoding: value.dropFirst(), as: UTF8.self)) : nil
+        let ids = value.dropFirst().split(separator: UInt8(ascii: "\n"))
+        only = ids.isEmpty ? nil : Set(ids.map { ChildID(String(decoding: $0, as: UTF8.self)) })
     }
 }

@@ -245,10 +245,7 @@ extension Agenda {
     /// - Parameter id: that of a send, or the key of an activity.
     /// - Returns: whether the outbox still has it at the head of a lane.
     package mutating func giveUp(send id: String) -> Bool {
-        let found = state.sends.values.lazy.compactMap(\.first).first {
-            $0.id.text == id || ($0.isActivity && $0.receiver.child.rawValue == id)
-        }
-        guard let send = found, !send.receiver.kind.isSystem else { return false }
+        guard let send = state.firstOfLane(named: id), !send.receiver.kind.isSystem else { return false }
         if send.isActivity, courier.lanes[send.receiver] == nil {
             if send.abandoned == nil, !ending.isFrozen { abandon(send) }
             return true

@@ -140,6 +140,7 @@ extension Agenda {
         var known = Set(debts.isEmpty ? [] : state.allSends.map(\.id))
         for debt in debts {
             switch debt {
+            case .key(let name, let answer) where hasDropped(answer, toKey: name): break
             case .key(let name, let answer) where state.keys[name]?.expires ?? 0 < answer.expires: record(debt)
             case .digests: record(debt)
             case .received(let id, _, _) where state.received[id.origin]?.number ?? 0 < id.number: record(debt)

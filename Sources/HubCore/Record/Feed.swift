@@ -352,6 +352,7 @@ extension Feed {
         isLogStored = true
         var slice = EventSlice(feed: id, newest, EventRetention(count: .max, bytes: .max))
         (slice.isFirst, slice.answer) = (true, answer)
+        slice.dropsEarlier = true
         take(slice, at: now)
     }
 
@@ -387,6 +388,7 @@ extension Feed {
     private mutating func take(_ slice: EventSlice, at now: Instant) {
         if case .at(let count)? = log?.place(of: slice.log.start), slice.isFirst || count == log?.events.count {
             log?.keepFirst(count)
+            if slice.dropsEarlier { log?.dropFirst(count) }
             for event in slice.log.events { log?.append(event) }
         } else if slice.isFirst {
             (log, isFull) = (slice.log, false)

@@ -9,6 +9,8 @@ package struct Publisher: Sendable {
         let node: NodeName
         let feed: UInt64
         var sent: EventCursor
+        /// The feed was told to drop the events up to this number.
+        var dropped: UInt64 = 0
         var isReset = true
         var waits = false
         var answers: [EventSlice.Answer] = []
@@ -67,9 +69,11 @@ package struct Publisher: Sendable {
             // The feed has events that this instance has yet to commit.
             if next > end { continue }
             var answers = follower.answers[...]
-            var isOwed = follower.isReset || isStopped
+            var isOwed = follower.isReset || isStopped || (next == 0 && follower.dropped < log.start.number)
             while next < end || isOwed || !answers.isEmpty {
                 var slice = EventSlice(feed: follower.feed, log.slice(next..<end), retention)
+                slice.dropsEarlier = next == 0 && log.start != .start
+                if slice.dropsEarlier { follower.dropped = log.start.number }
                 next += slice.log.events.count
                 if next == end { slice.answer = answers.popFirst() }
                 (slice.isFirst, slice.isLast) = (follower.isReset, isStopped && next == end && answers.isEmpty)

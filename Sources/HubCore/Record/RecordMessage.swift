@@ -57,6 +57,8 @@ package struct EventSlice: Equatable, Sendable {
     package var answer: Answer?
     /// The process was stopped, and no event follows.
     package var isLast = false
+    /// The process has dropped the events before it, so the feed must not show them either.
+    package var dropsEarlier = false
 
     package struct Answer: Equatable, Sendable {
         package var request: UInt64

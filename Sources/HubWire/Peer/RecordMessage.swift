@@ -118,7 +118,8 @@ extension ByteWriter {
     }
 
     fileprivate mutating func slice(_ slice: EventSlice) throws(WireFault) {
-        u8((slice.isFirst ? 1 : 0) | (slice.isLast ? 2 : 0) | (slice.answer == nil ? 0 : 4))
+        let flags: UInt8 = (slice.isFirst ? 1 : 0) | (slice.isLast ? 2 : 0) | (slice.answer == nil ? 0 : 4)
+        u8(flags | (slice.dropsEarlier ? 8 : 0))
         varint(UInt64(slice.retention.count))
         varint(UInt64(slice.retention.bytes))
         cursor(slice.log.start)
@@ -148,6 +149,7 @@ extension ByteReader {
             slice.log.append(LoggedEvent(Array(try prefixed()), history: history))
         }
         (slice.isFirst, slice.isLast) = (flags & 1 != 0, flags & 2 != 0)
+        slice.dropsEarlier = flags & 8 != 0
         if flags & 4 != 0 { slice.answer = EventSlice.Answer(to: try varint(), now: try cursor(), began: try cursor()) }
         return slice
     }

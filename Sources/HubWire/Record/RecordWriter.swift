@@ -55,6 +55,16 @@ package struct RecordWriter: Sendable {
     /// The process's state is about to change in a way that no record shows.
     package mutating func forgetJournal() { (journal, lastState, agenda.changes, unsaved) = (nil, nil, nil, (0, 0)) }
 
+    /// As an heir: drops all answers once no send is left, and has the record written anew.
+    ///
+    /// - Returns: the sends that it waits for.
+    package mutating func eraseAnswers() -> [String] {
+        guard agenda.state.sendCount == 0 else { return agenda.state.allSends.named }
+        forgetJournal()
+        agenda.eraseAnswers()
+        return []
+    }
+
     private mutating func keep(_ state: HandedState) {
         baseBytes = state.isRecord ? RecordForm.baseBytes(of: state) : 0
         guard state.isRecord, isJournaled || baseBytes >= Limits.smallRecordBytes else { return forgetJournal() }
@@ -189,6 +199,8 @@ extension RecordChange {
         case .key(_, let answer): if case .whole(let reply) = answer.reply { reply.bytes.count + 64 } else { 64 }
         // Has the record written anew, because an earlier release would give up only the first of these sends.
         case .sendFailed(_, _, _, let count) where count > 1: Limits.stateBytes
+        // Has the record written anew, because the journal still has the events that were dropped.
+        case .eventsBegin: Limits.stateBytes
         default: 32
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import HubCore
+internal import Logging
 
 /// Backups. See <doc:BackingUp>.
 extension Hub {
@@ -31,6 +32,9 @@ extension Hub {
     /// that lasts until you call ``cancelRestore()`` or repeat it: with ``RestoreOptions/Existing/keep``, or with
     /// ``RestoreOptions/Existing/overwrite`` if you used that.
     ///
+    /// A send whose receiver is not restored with it is given up. The last `progress` has their number in
+    /// ``BackupProgress/givenUpSends``, and the node logs a warning.
+    ///
     /// - Returns: the number of processes that were restored.
     /// - Throws: ``BackupError`` if the file is damaged or lacks the hub or the id. ``HubError``:
     ///   ``HubError/Code/alreadyStarted`` for a process that exists, ``HubError/Code/unknownKind`` for a kind that no
@@ -39,7 +43,9 @@ extension Hub {
     public func restoreBackup(
         from path: String, options: RestoreOptions = RestoreOptions(), progress: (BackupProgress) -> Void = { _ in }
     ) async throws -> Int {
-        try await Backup.restore(id, from: path, into: OwnHub(hub: self), options, progress: progress)
+        let end = try await Backup.restore(id, from: path, into: OwnHub(hub: self), options, progress: progress)
+        if let warning = end.warning { runtime.logger.warning("\(warning)") }
+        return end.processes
     }
 
     /// Whether a restore keeps callers out, because it is under way or was interrupted.

@@ -139,7 +139,7 @@ extension Hub {
     ///
     /// - Parameters:
     ///   - send: its ``PendingSend/id``, or the key of an activity.
-    ///   - sender: the process whose outbox has it.
+    ///   - sender: the process that has made it. It may sleep or have stopped.
     ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if the process has no such send at the head of a lane,
     ///   or ``HubError/Code/deadlineExceeded``.
@@ -147,23 +147,46 @@ extension Hub {
         try sender.validate()
         try ChildID(send).validate()
         let end = Clock.elapsed().advanced(by: deadline)
-        var wasFound = false
-        await runtime.list([sender])
-        while let entry = node.calls.table[ProcessID(hub: id, child: sender)] {
-            if let host = entry.route?.node,
-                case .owing(_, let owing, let absent)? = await runtime.handler.records.ask(
-                    host, within: Limits.pauseLimit, { .giveUp(sender, send: send, request: $0) }), absent.isEmpty
-            {
-                if owing.isEmpty { break }
-                wasFound = true
-            }
-            guard Clock.elapsed() < end else {
-                throw HubError(.deadlineExceeded, "\(sender) has not given up \(send) yet", outcome: .unknown)
-            }
-            try await Task.sleep(for: Limits.copyRetry)
+        var wasFound = try await giveUp(send, in: sender, by: end)
+        // A stop passes the send on, even while it is being given up.
+        if !sender.isSystem, try await giveUp(send, in: sender.heir, by: end) { wasFound = true }
+        let time = Clock.elapsed().duration(to: end)
+        if !wasFound, let box = try? await runtime.handler.records.savedRecord(of: .deadLetters, within: time),
+            let retry = box.firstOfLane(named: send), retry.sender == sender || retry.receiver.child == sender
+        {
+            wasFound = try await giveUp(send, in: .deadLetters, by: end)
         }
         guard wasFound else {
             throw HubError(.unknownProcess, "\(sender) is not attempting a send \(send)", outcome: .notExecuted)
+        }
+    }
+
+    /// Asks until the outbox lacks the send. It wakes only a sleeper that has the send.
+    ///
+    /// - Returns: whether it had the send.
+    private func giveUp(_ send: String, in holder: ChildID, by end: Instant) async throws -> Bool {
+        let records = runtime.handler.records
+        var wasFound = false
+        while true {
+            if !runtime.isKnown(holder) { await runtime.list([holder]) }
+            if !runtime.isKnown(holder) {
+                guard runtime.storage != nil,
+                    try await records.savedRecord(of: holder, within: Clock.elapsed().duration(to: end))
+                        .firstOfLane(named: send) != nil
+                else { return wasFound }
+                try await runtime.wake(holder)
+            }
+            if let host = node.calls.table[ProcessID(hub: id, child: holder)]?.route?.node,
+                case .owing(_, let owing, let absent)? = await records.ask(
+                    host, within: Limits.pauseLimit, { .giveUp(holder, send: send, request: $0) }), absent.isEmpty
+            {
+                if owing.isEmpty { return wasFound }
+                wasFound = true
+            }
+            guard Clock.elapsed() < end else {
+                throw HubError(.deadlineExceeded, "\(holder) has not given up \(send) yet", outcome: .unknown)
+            }
+            try await Task.sleep(for: Limits.copyRetry)
         }
     }
 }

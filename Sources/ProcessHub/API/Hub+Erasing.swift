@@ -13,7 +13,7 @@ extension Hub {
     ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/refused`` while a member runs a release that cannot erase,
     ///   ``HubError/Code/deadlock`` if the process itself waits for this call, ``HubError/Code/deadlineExceeded`` with
-    ///   the sends that are still open, ``HubError/Code/notStored``, and what a stop throws. Unless the outcome is
+    ///   the open sends and activities, ``HubError/Code/notStored``, and what a stop throws. Unless the outcome is
     ///   ``Outcome/notExecuted``, the process may be stopped and some of its data left. Repeating the call is safe.
     public func erase(_ id: ChildID, deadline: Duration = .seconds(30)) async throws(HubError) {
         let end = Clock.elapsed().advanced(by: deadline)
@@ -23,18 +23,22 @@ extension Hub {
         if case .failure(let error as HubError) = ready { throw error }
         try checkMayErase(id)
         let began = runtime.calls.mintEpoch()
-        _ = try await stopLeavingKeys(id, by: end)
-        do {
-            try await eraseInSystemProcesses(id, by: end)
-            // One of the sends that have ended since may have started the process again.
-            if try await stopLeavingKeys(id, by: end) { try await eraseInSystemProcesses(id, by: end) }
-            for state in statesSetAside() where state.child == id || state.child == id.heir { try await discard(state) }
-            try await eraseInSharedStore(id, before: began, by: end)
-        } catch {
-            let known = error as? HubError
-            let why = "\(id) is stopped but not fully erased, so repeat the erasure: \(known?.message ?? "\(error)")"
-            let code: HubError.Code = known?.code ?? (error is CancellationError ? .cancelled : .notStored)
-            throw HubError(code, why, outcome: .unknown)
+        var machine = ErasureMachine(id, by: end)
+        var pause = Duration.zero
+        while true {
+            let answer: ErasureMachine.Answer
+            do {
+                if pause > .zero { try await Task.sleep(for: pause) }
+                answer = try await performStep(of: machine, since: began)
+            } catch {
+                let code: HubError.Code = error is CancellationError ? .cancelled : .notStored
+                answer = .failed(error as? HubError ?? HubError(code, "\(error)", outcome: .unknown))
+            }
+            switch machine.heard(answer, at: Clock.elapsed()) {
+            case .goOn(let time): pause = time
+            case .erased: return
+            case .failed(let error): throw error
+            }
         }
     }
 
@@ -67,66 +71,37 @@ extension Hub {
         }
     }
 
-    /// - Returns: whether the process existed.
-    private func stopLeavingKeys(_ id: ChildID, by end: Instant) async throws(HubError) -> Bool {
-        var options = StopOptions(deadline: max(.zero, Clock.elapsed().duration(to: end)))
-        options.leavesKeys = true
-        do { try await stop(id, options: options) } catch {
-            guard error.code == .unknownProcess else { throw error }
-            return false
-        }
-        return true
-    }
-
-    /// The heir comes first, because the sends that it gives up go to the box.
-    private func eraseInSystemProcesses(_ child: ChildID, by end: Instant) async throws {
+    private func performStep(of erasure: ErasureMachine, since began: Epoch) async throws -> ErasureMachine.Answer {
+        let child = erasure.child
         let records = runtime.handler.records
-        if let heir = records.heir(of: child) { try await erase(child, in: heir, by: end) }
-        try await erase(child, in: records.deadLetters(for: child), by: end)
-    }
-
-    /// Asks until the system process has no open send of the process, and so has erased its data.
-    private func erase(_ child: ChildID, in target: SystemTarget, by end: Instant) async throws {
-        var (open, arguments, codec) = ([String](), Arguments(), runtime.calls.codec)
-        arguments.append(child.rawValue)
-        let call = KeptCall("erase(_:)", try arguments.encoded(with: codec))
-        repeat {
-            do {
-                let bytes = try await runtime.handler.records.call(call, of: target, starts: false, by: end)
-                open = try codec.decode([String].self, from: bytes)
-                if open.isEmpty { return }
-            } catch let error as HubError {
-                if error.code == .unknownProcess { return }
-                // An heir stops by itself once it has nothing left.
-                guard error.code == .processStopped || (error.code == .deadlineExceeded && !open.isEmpty) else {
-                    throw error
-                }
-            }
-            try await Task.sleep(for: Limits.copyRetry)
-        } while Clock.elapsed() < end
-        let advice = "Fix their receivers, or give up those that `phub set-aside` lists as stuck"
-        let why = "these sends are still open: \(open.joined(separator: ", ")). \(advice)"
-        throw HubError(.deadlineExceeded, open.isEmpty ? "\(target.start.id) does not answer" : why, outcome: .unknown)
-    }
-
-    private func eraseInSharedStore(_ id: ChildID, before began: Epoch, by end: Instant) async throws {
-        guard let storage = runtime.storage, storage.isShared else { return }
-        // An earlier stop that has timed out may have yet to write its tombstone.
-        while try await storage.hasState(of: id, before: began) {
-            guard Clock.elapsed() < end else {
-                throw HubError(.notStored, "the store still has its state", outcome: .unknown)
-            }
-            try await Task.sleep(for: Limits.copyRetry)
+        let time = max(.zero, Clock.elapsed().duration(to: erasure.deadline))
+        let sharedStore = runtime.storage.flatMap { $0.isShared ? $0 : nil }
+        switch erasure.step {
+        case .stop:
+            var options = StopOptions(deadline: time)
+            options.leavesKeys = true
+            try await stop(child, options: options)
+        case .readProcess:
+            if try await sharedStore?.hasState(of: child, before: began) == true { return .oldState }
+            return .record(try await records.savedRecord(of: child, within: time))
+        case .readHeir: return .record(try await records.estate(of: child, by: erasure.deadline))
+        case .eraseInHeir: if let heir = records.heir(of: child) { return try await ask(heir, for: erasure) }
+        case .eraseInDeadLetters: return try await ask(records.deadLetters(for: child), for: erasure)
+        case .deleteLeftovers:
+            for state in statesSetAside() where [child, child.heir].contains(state.child) { try await discard(state) }
+            guard let sharedStore else { break }
+            // A read also sees the tombstones that this node has yet to write.
+            try await runtime.untilWritten([child])
+            for id in [child, child.heir, .deadLetters] { try await sharedStore.deleteUnusedPieces(of: id) }
         }
-        for child in [id, id.heir, .deadLetters] { try await storage.deleteUnusedPieces(of: child) }
+        return .done
     }
-}
 
-extension [KeptSend] {
-    /// The first few in words, for the error of an erasure. A system process saves its replies, so they must show no
-    /// data.
-    var named: [String] {
-        let first = prefix(Limits.namedOpenSends).map { "\($0.id.text) (\($0.call.method) to \($0.receiver.child))" }
-        return count > first.count ? first + ["\(count - first.count) more"] : first
+    private func ask(_ target: SystemTarget, for erasure: ErasureMachine) async throws -> ErasureMachine.Answer {
+        var arguments = Arguments()
+        arguments.append(erasure.child.rawValue)
+        let call = KeptCall("erase(_:)", try arguments.encoded(with: runtime.calls.codec))
+        let bytes = try await runtime.handler.records.call(call, of: target, starts: false, by: erasure.deadline)
+        return .openSends(try runtime.calls.codec.decode([String].self, from: bytes))
     }
 }

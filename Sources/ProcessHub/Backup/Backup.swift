@@ -132,7 +132,7 @@ package enum Backup {
     package static func restore(
         _ hub: HubID?, from path: String, into site: some BackupSite, _ options: RestoreOptions,
         progress: (BackupProgress) -> Void
-    ) async throws -> Int {
+    ) async throws -> BackupProgress {
         try await withoutActuallyEscaping(progress) { progress in
             try await Restore(try BackupFile.read(path), hub, site, options, progress).run()
         }

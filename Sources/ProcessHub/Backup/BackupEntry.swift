@@ -30,20 +30,6 @@ struct BackupEntry: Sendable {
     /// Without the state's bytes, which only one step of a restore needs.
     var head: BackupEntry { BackupEntry(child, copy.head) }
 
-    /// The state to store: the first of a new lineage, which replaces whatever is left of the id.
-    func renewed(under epoch: Epoch, copies: Int, replacing earlier: [FoundCopy]) -> FoundCopy {
-        var copy = copy
-        copy.state.gate = GateCopy(epoch: epoch, version: copy.turns, since: epoch)
-        // A stop that covers nothing makes the process look for an heir, which the backup may have too.
-        let stop = FoundCopy.erased(at: .zero).mark
-        let marks = Array(Set(earlier.map(\.mark) + [stop])).sorted { $0.epoch > $1.epoch }.prefix(
-            Limits.earlierLineages)
-        copy.state.lineage = Lineage(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(marks))
-        copy.child = child.idle == nil ? nil : child
-        if isDormant { (copy.state.due, copy.number) = (nil, 0) }
-        return copy
-    }
-
     /// System processes are in a second list, which release 1.0.0 does not read. It would refuse their kinds.
     static func batches(of entries: [BackupEntry]) throws -> [[UInt8]] {
         try entries.map { try StoredState($0.child.id, $0.copy) }.batches(bytes: batchBytes).map { states in
@@ -72,16 +58,4 @@ struct BackupEntry: Sendable {
 extension Child {
     /// Whether a full restart would bring it back.
     var isBackedUp: Bool { restart != .temporary || idle != nil }
-}
-
-extension FoundCopy {
-    /// Whether a restore has saved this state of a sleeper, and has yet to give it its due time. No instance uses its
-    /// epoch, and instances number their snapshots from 1.
-    var isDormant: Bool { number == 0 && child != nil && state.lineage != nil && state.due == nil }
-
-    func released(due: Int64?) -> FoundCopy {
-        var copy = self
-        (copy.state.due, copy.number) = (due, 1)
-        return copy
-    }
 }

@@ -27,8 +27,10 @@ public struct RestoreOptions: Hashable, Sendable {
     public var existing: Existing
     /// The only process to restore; `nil` for all.
     public var only: ChildID?
+    /// The processes to restore together, at most 1,000, beside ``only``. If both are `nil`, all are restored.
+    public var ids: Set<ChildID>?
     /// Whether to stop the processes that the backup lacks too, which discards their states and sends. Declared children
-    /// stay. It needs ``Existing/overwrite``, and cannot be combined with ``only``.
+    /// stay. It needs ``Existing/overwrite``, and cannot be combined with ``only`` or ``ids``.
     public var removesOthers: Bool
 
     /// Creates options; by default, all processes are restored, and none of them may exist.
@@ -36,6 +38,24 @@ public struct RestoreOptions: Hashable, Sendable {
         self.existing = existing
         self.only = only
         self.removesOthers = removesOthers
+    }
+
+    /// Creates options to restore some processes together, so that the sends between them are delivered.
+    public init(existing: Existing = .refuse, ids: Set<ChildID>) {
+        self.init(existing: existing)
+        self.ids = ids
+    }
+
+    /// `nil` for all.
+    package var chosen: Set<ChildID>? { only.map { Set([$0]).union(ids ?? []) } ?? ids }
+
+    func validate() throws(HubError) {
+        guard let chosen else { return }
+        guard (1...Limits.restoredIDs).contains(chosen.count) else {
+            let why = "a restore takes 1 to \(Limits.restoredIDs) ids, not \(chosen.count)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        for id in ids ?? [] { try id.validate() }
     }
 }
 
@@ -45,6 +65,16 @@ public struct BackupProgress: Hashable, Sendable {
     public let processes: Int
     /// From 0 to 1, including the checks before a restore; `nil` during a backup, whose size is not known ahead.
     public let fraction: Double?
+    /// The restored sends that are given up, because their receivers were not restored and may have run them. Each ends
+    /// in its answer method or as a dead letter, with ``Outcome/unknown``.
+    public internal(set) var givenUpSends = 0
+
+    /// What to tell the operator after a restore.
+    package var warning: String? {
+        guard givenUpSends > 0 else { return nil }
+        return "\(givenUpSends) of the restored sends may have arrived already, and will not be repeated. Each becomes "
+            + "a dead letter, or its answer method is told; see `phub set-aside`"
+    }
 }
 
 /// A backup file cannot be written or used.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
-/// What a restore does, in order. It ends each step for all processes before it begins the next, so that no old process
-/// meets a restored one, and no restored process acts before the others are there.
+/// What a restore asks a node to do with a batch of processes.
 package enum RestoreStep: String, CaseIterable, Sendable {
     /// Fail if no member runs the kind of one of the processes.
     case check
@@ -19,10 +19,8 @@ package enum RestoreStep: String, CaseIterable, Sendable {
     case release
 }
 
-/// One restore. It reads its file once for each step, with a few frames in memory at a time.
+/// Does what a ``RestoreMachine`` says. It reads its file once for each step, with a few frames in memory at a time.
 final class Restore {
-    /// A process that is not stopped yet may start one that is, so stops are repeated until they find none.
-    private static let stopRounds = 4
     /// How many batches are saved at once, unless they are large.
     private static let overlap = 4
 
@@ -32,7 +30,12 @@ final class Restore {
     private let site: any BackupSite
     private let options: RestoreOptions
     private let progress: (BackupProgress) -> Void
-    private var (count, fraction) = (0, 0.0)
+    /// The chosen processes and their heirs; `nil` for all.
+    private let wanted: Set<ChildID>?
+    private var sends: RestoredSends
+    private var count = 0
+    private var givenUp = 0
+    private var fraction = 0.0
     /// The hubs with processes that start.
     private var starting: Set<HubID> = []
     private var hasDormant = false
@@ -48,118 +51,172 @@ final class Restore {
         self.site = site
         self.options = options
         self.progress = progress
+        wanted = options.chosen.map { $0.union($0.map(\.heir)) }
+        sends = RestoredSends(keepsExisting: options.existing == .keep)
     }
 
-    /// - Returns: how many processes were restored.
-    func run() async throws -> Int {
+    private var status: BackupProgress { BackupProgress(processes: count, fraction: fraction, givenUpSends: givenUp) }
+
+    private var existing: RestoreMachine.Existing {
+        switch options.existing {
+        case .refuse: .refuse
+        case .keep: .keep
+        case .overwrite: options.removesOthers ? .removeAll : .overwrite
+        }
+    }
+
+    func run() async throws -> BackupProgress {
         let hubs = try await check()
-        try await close(hubs)
+        var machine = RestoreMachine(existing)
         do {
-            try await write(hubs)
-            try await open(hubs)
+            while let step = machine.step { machine.heard(try await perform(step, in: hubs)) }
+        } catch  where machine.reopensOnFailure {
+            let own = closed.filter { !$0.value.wasClosed }.map(\.key)
+            // A task of its own, because this one may be cancelled.
+            await Task { [site, id] in for name in own { _ = try? await site.open(name, after: id) } }.value
+            throw error
         } catch var error as HubError {
             if count > 0 || options.existing == .overwrite { error.outcome = .unknown }
             throw error
         }
-        progress(BackupProgress(processes: count, fraction: 1))
-        return count
+        fraction = 1
+        progress(status)
+        return status
     }
 
     /// - Returns: the hubs that the restore changes.
     private func check() async throws -> [HubID] {
-        if options.removesOthers, options.existing != .overwrite || options.only != nil {
+        try options.validate()
+        if options.removesOthers, options.existing != .overwrite || wanted != nil {
             let why = "a restore can remove other processes only if it overwrites all of its own"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         var kinds: [HubID: [ProcessKind: BackupEntry]] = [:]
+        var missing = wanted ?? []
         let hubs = try await pass(0...0.1) { name, entries in
             for entry in entries {
                 try ChildRules.check(entry.child)
                 if kinds[name]?[entry.child.kind] == nil { kinds[name, default: [:]][entry.child.kind] = entry.head }
                 if entry.child.idle == nil { starting.insert(name) }
                 if entry.isDormant { hasDormant = true }
+                missing.remove(entry.child.id)
+                sends.add(outbox: entry.copy.state.outbox)
             }
         }
         if let hub, !hubs.contains(hub) {
             throw file.fault("it has no hub \(hub), but \(hubs.map(\.rawValue).joined(separator: ", "))")
         }
-        if let only = options.only, kinds.isEmpty { throw file.fault("it has no process \(only)") }
+        if let id = options.chosen?.filter({ missing.isSuperset(of: [$0, $0.heir]) }).min() {
+            throw file.fault("it has no process \(id)")
+        }
+        if wanted == nil { sends.wholeHubs = Set(hubs.filter { hub == nil || $0 == hub }) }
         // Also fails for a hub that is missing or has no store.
         for (name, examples) in kinds.sorted(by: { $0.key < $1.key }) {
             try await take(.check, examples.values.sorted { $0.child.id < $1.child.id }, in: name)
         }
-        try await checkVacant(0.1...0.2)
-        return options.removesOthers ? hubs.filter { hub == nil || $0 == hub } : kinds.keys.sorted()
+        return options.removesOthers ? sends.wholeHubs.sorted() : kinds.keys.sorted()
     }
 
-    private func checkVacant(_ span: ClosedRange<Double>) async throws {
-        guard options.existing == .refuse else { return }
-        try await pass(span) { name, entries in
-            let taken = try await site.existing(among: entries.map(\.child.id), in: name)
-            if let first = taken.first { throw HubError(existing: first, in: name) }
-        }
-    }
-
-    /// If it fails, nothing is written yet, and the hubs are left as they were found.
-    private func close(_ hubs: [HubID]) async throws {
-        do {
+    private func perform(_ step: RestoreMachine.Step, in hubs: [HubID]) async throws -> RestoreMachine.Answer {
+        switch step {
+        case .checkVacant:
+            try await pass(closed.isEmpty ? 0.1...0.2 : 0.2...0.3) { name, entries in
+                let taken = try await site.existing(among: entries.map(\.child.id), in: name)
+                if let first = taken.first { throw HubError(existing: first, in: name) }
+            }
+        case .close:
             for name in hubs {
                 closed[name] = try await site.close(name, for: id, options)
                 if options.removesOthers, closed[name] == nil { throw HubError(cannotRemoveWith: "the node") }
             }
-            // A caller may have started one since the first look.
-            try await checkVacant(0.2...0.3)
-        } catch {
-            let (site, id, own) = (site, id, closed.filter { !$0.value.wasClosed }.map(\.key))
-            // A task of its own, because this one may be cancelled.
-            await Task { for name in own { _ = try? await site.open(name, after: id) } }.value
-            throw error
-        }
-    }
-
-    private func write(_ hubs: [HubID]) async throws {
-        for name in hubs where options.removesOthers {
-            var last: ChildID?
-            repeat {
-                try Task.checkCancellation()
-                last = try await site.clear(name, after: last, as: id)
-            } while last != nil
-        }
-        for _ in 0..<Self.stopRounds where options.existing == .overwrite {
+            return .closed(onAllMembers: hubs.allSatisfy { closed[$0]?.earlier.isEmpty == true })
+        case .clear: for name in hubs { try await clear(name) }
+        case .stop:
             var stopped = 0
             try await pass(0.1...0.3) { stopped += try await take(.stop, $1, in: $0) }
-            if stopped == 0 { break }
-        }
-        try await saveAll()
-        if !starting.isEmpty {
+            return .stopped(stopped)
+        case .findReceivers where !sends.isEmpty:
+            try await pass(0.3...0.3) { name, entries in
+                for entry in entries { sends.restores(entry.child.id, of: name, to: entry.copy) }
+            }
+            for name in sends.wholeHubs.union(hubs).sorted() { try await findReceivers(in: name) }
+        case .save: try await saveAll()
+        case .record where !starting.isEmpty:
             try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
+        case .release where hasDormant:
+            try await pass(0.9...1) { try await take(.release, $1.filter(\.isDormant), in: $0) }
+        case .open: for name in hubs { try await open(name) }
+        case .findReceivers, .record, .release: break
         }
+        return .done
     }
 
-    private func open(_ hubs: [HubID]) async throws {
-        // A member that is not closed wakes a sleeper as soon as that has its due time.
-        let isTight = hubs.allSatisfy { closed[$0]?.earlier.isEmpty == true }
-        if isTight { try await release() }
-        for name in hubs {
-            if closed.removeValue(forKey: name) != nil {
-                try await site.open(name, after: id)
-            } else if starting.contains(name) {
-                _ = try await site.restore(.start, [], into: name, options.existing, as: nil)
-            }
+    private func clear(_ hub: HubID) async throws {
+        var last: ChildID?
+        repeat {
+            try Task.checkCancellation()
+            last = try await site.clear(hub, after: last, as: id)
+        } while last != nil
+    }
+
+    private func findReceivers(in hub: HubID) async throws {
+        sends.found(try await find(sends.sought(in: hub), in: hub), in: hub)
+        guard options.existing != .overwrite else { return }
+        try await compareKeptReceivers(in: hub)
+        let restored = sends.restored(in: hub)
+        let heirs = Set(try await find(restored.map(\.heir), in: hub))
+        sends.found(restored.filter { heirs.contains($0.heir) }, in: hub)
+    }
+
+    private func find(_ ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
+        var found: [ChildID] = []
+        for first in stride(from: 0, to: ids.count, by: Limits.storePage) {
+            found += try await site.existing(among: Array(ids[first...].prefix(Limits.storePage)), in: hub)
         }
-        if !isTight { try await release() }
+        return found
+    }
+
+    private func compareKeptReceivers(in hub: HubID) async throws {
+        guard let end = sends.lastKept(in: hub) else { return }
+        var last: ChildID?
+        repeat {
+            try Task.checkCancellation()
+            let page = try await site.page(of: hub, after: last)
+            for entry in try page.batches.flatMap(BackupEntry.entries(in:)) {
+                sends.compare(entry.child.id, of: hub, stored: entry.copy)
+            }
+            last = page.next
+        } while last ?? end < end
+    }
+
+    private func open(_ hub: HubID) async throws {
+        if closed.removeValue(forKey: hub) != nil {
+            try await site.open(hub, after: id)
+        } else if starting.contains(hub) {
+            _ = try await site.restore(.start, [], into: hub, options.existing, as: nil)
+        }
     }
 
     private func claim(on hub: HubID) -> UInt64? { closed[hub] == nil ? nil : id }
 
-    private func release() async throws {
-        if hasDormant { try await pass(0.9...1) { try await take(.release, $1.filter(\.isDormant), in: $0) } }
+    private func givingUpSends(of entries: [BackupEntry], in hub: HubID) async throws -> [BackupEntry] {
+        var counts: [ChildID: Int] = [:]
+        let changed = try entries.map { entry in
+            var copy = entry.copy
+            if case let count = try copy.state.giveUp(sends), count > 0 { counts[entry.child.id] = count }
+            return BackupEntry(entry.child, copy)
+        }
+        if options.existing == .keep, !counts.isEmpty {
+            for kept in try await site.existing(among: counts.keys.sorted(), in: hub) { counts[kept] = nil }
+        }
+        givenUp += counts.values.reduce(0, +)
+        return changed
     }
 
     private func saveAll() async throws {
         var batches: [(hub: HubID, bytes: [UInt8])] = []
         try await pass(0.3...0.8) { hub, entries in
-            batches += try BackupEntry.batches(of: entries).map { (hub, $0) }
+            batches += try await BackupEntry.batches(of: givingUpSends(of: entries, in: hub)).map { (hub, $0) }
             let bytes = batches.reduce(0) { $0 + $1.bytes.count }
             guard batches.count >= Self.overlap || bytes >= Limits.storeBatchBytes else { return }
             try await save(batches)
@@ -211,12 +268,10 @@ final class Restore {
             guard let name = hubs.last, let entries = try? BackupEntry.entries(in: payload) else {
                 throw file.fault("it has a process that this release cannot read")
             }
-            let chosen = entries.filter {
-                options.only == nil || [options.only, options.only?.heir].contains($0.child.id)
-            }
+            let chosen = entries.filter { wanted?.contains($0.child.id) ?? true }
             if hub == nil || hub == name, !chosen.isEmpty { try await body(name, chosen) }
             fraction = max(fraction, span.lowerBound + (await file.fraction) * (span.upperBound - span.lowerBound))
-            progress(BackupProgress(processes: count, fraction: fraction))
+            progress(status)
         }
         return hubs
     }

@@ -9,11 +9,12 @@ internal import Synchronization
 
 extension HubRuntime {
     func close(for restore: UInt64, _ options: RestoreOptions) async throws(HubError) -> Closing {
+        try options.validate()
         try await checkWritable()
         let earlier = try await spread(nil)
         if options.removesOthers, let node = earlier.first { throw HubError(cannotRemoveWith: "node \(node)") }
         let last = deliveries.mark
-        guard let mark = last.closed(by: restore, only: options.only, at: Clock.wallMilliseconds()) else {
+        guard let mark = last.closed(by: restore, only: options.chosen, at: Clock.wallMilliseconds()) else {
             throw HubError(restoring: id)
         }
         do throws(HubError) {
@@ -62,6 +63,12 @@ extension HubRuntime {
     private func spread(_ mark: RestoreMark?) async throws(HubError) -> [NodeName] {
         let (marks, earlier) = try await askMembers(StoreInquiry(.mark, mark.map { [StoredState($0)] } ?? []))
         for mark in marks.compactMap(\.restoreMark) { adopt(mark) }
+        if let mark, mark.phase == .closed, mark.only?.count ?? 0 > 1,
+            marks.compactMap(\.restoreMark).contains(where: mark.isLater)
+        {
+            let why = "a member runs a release that restores only one id at a time: finish the deploy first"
+            throw HubError(.refused, why, outcome: .notExecuted)
+        }
         return earlier
     }
 }
@@ -115,7 +122,9 @@ extension HubRuntime {
         calls.sender.informed(of: id)
         switch mark.phase {
         case .closed:
-            let scope: Logger.Metadata? = mark.only.map { ["child": "\(Escaped($0.rawValue))"] }
+            let scope: Logger.Metadata? = mark.only.map {
+                ["child": "\(Escaped($0.sorted().map(\.rawValue).joined(separator: ", ")))"]
+            }
             logger.warning("a restore keeps callers out until it is done, repeated or cancelled", metadata: scope)
         case .opening:
             // The node that opens the hub may fail half way.

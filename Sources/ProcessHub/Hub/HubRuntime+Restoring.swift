@@ -154,7 +154,7 @@ extension HubRuntime {
         for (entry, homes) in zip(entries, homes) {
             let earlier = earlier[entry.child.id] ?? StoredCopies()
             for epoch in [earlier.epoch, entry.copy.epoch] { _ = calls.observe(epoch) }
-            let copy = entry.renewed(under: calls.mintEpoch(), copies: homes.count, replacing: earlier.all)
+            let copy = entry.copy.renewed(under: calls.mintEpoch(), copies: homes.count, replacing: earlier.all)
             guard let state = try? StoredState(entry.child.id, copy) else { throw notRestored(entry.child.id) }
             for home in homes { portions[home, default: []].append(state) }
             marks.append(copy.mark)

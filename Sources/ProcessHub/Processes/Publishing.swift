@@ -59,6 +59,18 @@ extension Publishing {
         }
     }
 
+    /// Deletes the events that the process has published so far, as when they hold data that must be erased.
+    ///
+    /// The next save has neither them nor the earlier changes of a ``Journaled`` process. Readers that have every event
+    /// go on, and the others get ``HubError/Code/fellBehind``. So call it before the method publishes anything.
+    ///
+    /// - Throws: ``HubError/Code/processStopped`` if the instance has ended.
+    public func dropEvents() throws(HubError) {
+        try changeAgenda(onlyAppends: true) { agenda throws(HubError) in agenda.dropEvents() }
+        // The last replies are saved with the state, and may show the same data.
+        if let instance = id.info?.instance { actorSystem.calls.server.memory.dropSavedReplies(of: instance) }
+    }
+
     private func logUnpublished(_ error: any Error) {
         let calls = actorSystem.calls
         guard calls.server.overdueLog.admits(at: Clock.elapsed()) else { return }

@@ -30,17 +30,8 @@ distributed actor Heir: Replicated {
         try await review(at: nextReview() ?? wall.later(by: Limits.heirReview))
     }
 
-    /// Drops the answers of its process once all sends have ended, and has the record written anew.
-    ///
-    /// - Returns: the sends that it waits for.
-    distributed func erase(_ child: String) -> [String] {
-        ownRecord.change { state in
-            guard state.agenda.state.sendCount == 0 else { return state.agenda.state.allSends.named }
-            state.writer.forgetJournal()
-            state.agenda.eraseAnswers()
-            return []
-        }
-    }
+    /// See ``RecordWriter/eraseAnswers()``.
+    distributed func erase(_ child: String) -> [String] { ownRecord.change { $0.writer.eraseAnswers() } }
 
     distributed func review() async throws {
         if let next = nextReview() { try await review(at: next) } else { context.stop() }

@@ -49,7 +49,10 @@ struct StartCommand: AsyncParsableCommand {
             guard let sign = pair.firstIndex(of: "="), sign > pair.startIndex else {
                 throw ValidationError("--metadata: \"\(pair)\" is not key=value")
             }
-            pairs[String(pair[..<sign])] = JSONValue(typed: String(pair[pair.index(after: sign)...]))
+            let value = JSONValue(typed: String(pair[pair.index(after: sign)...]))
+            guard pairs.updateValue(value, forKey: String(pair[..<sign])) ?? value == value else {
+                throw ValidationError("--metadata: \"\(pair[..<sign])\" is given two values")
+            }
         }
         return pairs
     }

@@ -47,7 +47,7 @@ struct RestoreCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The file, on this machine.") var file: String?
-    @Option(help: "Only this process.") var id: String?
+    @Option(help: "Only this process; may be repeated.") var id: [String] = []
     @Option(help: "Only this hub. Default: all in the file.") var hub: String?
     @Flag(help: "Stops processes that exist, which discards their state, and restores them.") var overwrite = false
     @Flag(help: "Leaves processes that exist as they are. Use it to go on after an interruption.") var keepExisting =
@@ -58,10 +58,10 @@ struct RestoreCommand: AsyncParsableCommand {
 
     func validate() throws {
         if overwrite, keepExisting { throw ValidationError("--overwrite cannot be combined with --keep-existing") }
-        if removeOthers, !overwrite || id != nil {
+        if removeOthers, !overwrite || !id.isEmpty {
             throw ValidationError("--remove-others needs --overwrite, and cannot be combined with --id")
         }
-        if cancel, file != nil || id != nil || overwrite || keepExisting {
+        if cancel, file != nil || !id.isEmpty || overwrite || keepExisting {
             throw ValidationError("--cancel takes no file, and no option of a restore but --hub")
         }
         if !cancel, file == nil { throw ValidationError("Missing expected argument '<file>'") }
@@ -80,16 +80,23 @@ struct RestoreCommand: AsyncParsableCommand {
     func run() async throws {
         guard let file else { return try await cancelAll() }
         let site = RemoteHubs(client: try admin.client())
-        let options = RestoreOptions(
-            existing: overwrite ? .overwrite : keepExisting ? .keep : .refuse, only: id.map { ChildID($0) },
-            removesOthers: removeOthers)
+        let existing: RestoreOptions.Existing = overwrite ? .overwrite : keepExisting ? .keep : .refuse
+        let options =
+            id.isEmpty
+            ? RestoreOptions(existing: existing, removesOthers: removeOthers)
+            : RestoreOptions(existing: existing, ids: Set(id.map { ChildID($0) }))
         defer { site.warnIfClosed() }
         try await Interrupts.ending {
             do {
-                let count = try await ProgressBar.showing("restoring") { progress in
+                let end = try await ProgressBar.showing("restoring") { progress in
                     try await Backup.restore(hub.map { HubID($0) }, from: file, into: site, options, progress: progress)
                 }
-                admin.tell(count, "restored")
+                if admin.json, end.givenUpSends > 0 {
+                    print(#"{"givenUpSends":\#(end.givenUpSends),"processes":\#(end.processes)}"#)
+                } else {
+                    admin.tell(end.processes, "restored")
+                    if let warning = end.warning { print(warning) }
+                }
                 return true
             } catch let error as HubError where error.code == .alreadyStarted {
                 let advice = "Nothing was written; pass --keep-existing or --overwrite"

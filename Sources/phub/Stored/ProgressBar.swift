@@ -7,7 +7,8 @@ internal import ProcessHub
 enum ProgressBar {
     private static let width = 30
 
-    static func showing(_ what: String, _ work: ((BackupProgress) -> Void) async throws -> Int) async throws -> Int {
+    static func showing<End>(_ what: String, _ work: ((BackupProgress) -> Void) async throws -> End) async throws -> End
+    {
         guard isatty(STDERR_FILENO) == 1 else { return try await work { _ in } }
         defer { write("") }
         var steps = 0

@@ -75,9 +75,11 @@ final class RemoteHubs: BackupSite {
     }
 
     func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {
-        let answer: CloseAnswer? = try await askIfKnown(
-            "close", of: hub,
-            ["restore": json(restore), "only": json(options.only), "removesOthers": .bool(options.removesOthers)])
+        let ids = options.chosen?.sorted() ?? []
+        var body = ["restore": json(restore), "only": json(ids.first), "removesOthers": .bool(options.removesOthers)]
+        // An earlier release refuses this key.
+        if ids.count > 1 { body["ids"] = .array(ids.map { json($0) }) }
+        let answer: CloseAnswer? = try await askIfKnown("close", of: hub, body)
         warn(ofEarlier: answer?.earlier, "the restore cannot keep all callers out")
         guard let answer else { return nil }
         _ = closed.withLock { $0.insert(hub) }

@@ -30,8 +30,11 @@ struct SetAsideCommand: ParsableCommand {
         @Argument(help: "An id from the list.") var id: String
         @OptionGroup var admin: AdminOptions
 
-        func ask(_ method: HTTPMethod, _ what: String..., body: JSONValue? = nil) async throws -> Data {
-            try await admin.client().ask(method, ["v1", "set-aside", id] + what, body: body, within: .seconds(60))
+        func ask(_ method: HTTPMethod, _ what: String..., query: [String: String?] = [:], body: JSONValue? = nil)
+            async throws -> Data
+        {
+            try await admin.client().ask(
+                method, ["v1", "set-aside", id] + what, query: query, body: body, within: .seconds(60))
         }
     }
 
@@ -85,10 +88,11 @@ struct SetAsideCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Gives up a stuck send, so that the later ones to its receiver go on.",
             discussion: "Unless its last attempt succeeds, it ends in its sender's answer method or as a dead letter.")
+        @Option(help: "Its process, for an activity or a send that is not listed as stuck.") var of: String?
         @OptionGroup var send: One
 
         func run() async throws {
-            try send.admin.tell(try await send.ask(.POST, "give-up")) { (_: ChangeAnswer) in
+            try send.admin.tell(try await send.ask(.POST, "give-up", query: ["of": of])) { (_: ChangeAnswer) in
                 "\(send.id) has left its outbox"
             }
         }

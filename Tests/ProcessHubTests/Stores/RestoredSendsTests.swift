@@ -275,3 +275,83 @@ extension RestoredSendsTests {
         }
     }
 }
+
+// MARK: - Restores of a part
+
+extension RestoredSendsTests {
+    /// The backup has these payments of 10 in the outbox of `z`. They have arrived since, and are forgotten.
+    private func backUp(paymentsTo receivers: [ChildID], in cluster: TestCluster, _ hub: Hub) async throws {
+        let site = WatchedSite(hub) { [self] step in
+            for id in receivers where step == "after " { try await account("z", hub).pay(10, to: id) }
+        }
+        try await site.backUp(hub.id, to: file)
+        try await eventually { try await hub.pending(of: "z").sendCount == 0 }
+        try await cluster.advance(by: .seconds(30))
+    }
+
+    @Test(
+        "a send becomes a dead letter unless its receiver is restored too, and the restore counts it",
+        arguments: [
+            (RestoreOptions(existing: .overwrite, only: "z"), ["a", "a", "new"]),
+            (RestoreOptions(existing: .keep), ["a", "a", "new"]),
+            (RestoreOptions(existing: .overwrite, ids: ["a", "z"]), ["new"]),
+            (RestoreOptions(existing: .overwrite), ["new"]),
+            (RestoreOptions(existing: .overwrite, removesOthers: true), []),
+        ] as [(RestoreOptions, [ChildID])])
+    func arrived(options: RestoreOptions, doubtful: [ChildID]) async throws {
+        try await withBank(options.ids == nil ? .shared : .perNode) { cluster, hub in
+            try await backUp(paymentsTo: ["a", "a", "new"], in: cluster, hub)
+            if options.existing == .keep { try await hub.stop("z") }
+            var givenUp = 0
+            try await hub.restoreBackup(from: file, options: options) { givenUp = $0.givenUpSends }
+            #expect(givenUp == doubtful.count)
+            try await expect([120, 70], in: cluster)
+            #expect(try await account("new", hub).balance == 10)
+            let letters = try await hub.deadLetters()
+            #expect(letters.map(\.failed.send.receiver.child).sorted() == doubtful)
+            #expect(letters.allSatisfy { $0.needsForce && $0.failed.outcome == .unknown })
+        }
+    }
+
+    @Test("a send that its receiver's heir knows is reported, and a repeated restore into a new cluster delivers it")
+    func resumed() async throws {
+        try await withBank { cluster, hub in
+            let site = WatchedSite(hub) { if $0 == "after " { try await self.account("z", hub).pay(10, to: "a") } }
+            try await site.backUp(hub.id, to: file)
+            try await eventually { try await self.balances(hub) == [110, 90] }
+            for id in ["a", "z"] as [ChildID] { try await hub.stop(id) }
+            try await hub.restoreBackup(from: file)
+            try await cluster.advance(by: .seconds(5))
+            let letters = try await hub.deadLetters().count
+            #expect(try await balances(hub) == [110 - 10 * letters, 90])
+        }
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [Account.self]
+        } body: { cluster in
+            await interrupt(cluster.hub, at: "release", RestoreOptions())
+            try await cluster.hub.restoreBackup(from: file, options: .init(existing: .keep))
+            try await expect([110, 90], in: cluster)
+        }
+    }
+
+    @Test("a restore of several ids needs them all, and closes only them, also after a restart")
+    func several() async throws {
+        try await withBank { cluster, hub in
+            await #expect(throws: BackupError.self) {
+                try await hub.restoreBackup(from: file, options: .init(existing: .overwrite, ids: ["a", "nobody"]))
+            }
+            let error = await #expect(throws: HubError.self) {
+                try await hub.restoreBackup(from: file, options: .init(ids: []))
+            }
+            #expect(error?.code == .invalidConfiguration)
+            let options = RestoreOptions(existing: .overwrite, ids: ["a", "z"])
+            await interrupt(hub, at: "save", options)
+            try await cluster.restartAll(crashing: true)
+            #expect(cluster.hub.runtime.deliveries.mark.value == [2, 0x61, 0x0A, 0x7A], "the stored format")
+            await expectClosed(cluster.hub, ["a", "z"])
+            try await account("other", cluster.hub).add(1)
+            #expect(try await cluster.hub.restoreBackup(from: file, options: options) == 2)
+            #expect(cluster.hub.runtime.deliveries.mark.value == [1])
+        }
+    }
+}

@@ -26,6 +26,27 @@ struct ErasingAUserTests {
     // Doc: end
 
     // Doc: ErasingAUser.md
+    distributed actor Room: Entity, Publishing {
+        struct Event: Codable, Sendable { var user: String, text: String }
+        struct State: Codable { var lines: [Event] = [], authors: [String] = [] }
+        static var fields: [Field<State>] { [Field("authors", \.authors)] }
+        var state = State()
+
+        distributed func say(_ line: Event) {
+            state.lines.append(line)
+            if !state.authors.contains(line.user) { state.authors.append(line.user) }
+            publish(line)
+        }
+
+        distributed func forget(_ user: String) throws {
+            state.lines.removeAll { $0.user == user }
+            state.authors.removeAll { $0 == user }
+            try dropEvents()
+        }
+    }
+    // Doc: end
+
+    // Doc: ErasingAUser.md
     distributed actor Erasure: Entity {
         struct State: Codable { var orders: [String] = [], isDone = false }
         var state = State()
@@ -41,8 +62,10 @@ struct ErasingAUserTests {
             let hub = context.hub
             for order in state.orders { try await hub.erase(Order.self, order) }
             try await hub.erase(Customer.self, key)
+            let rooms = try await hub.query(Room.self).where(\.authors, contains: key).limit(10).keys().items
+            for room in rooms { try await hub[Room.self, room].forget(key) }
             state.orders = try await hub.query(Order.self).where(\.user == key).limit(10).keys().items
-            state.isDone = state.orders.isEmpty
+            state.isDone = state.orders.isEmpty && rooms.isEmpty
             if !state.isDone { try await scheduleStep() }
         }
 
@@ -58,10 +81,12 @@ struct ErasingAUserTests {
     func erases(step: CrashStep) async throws {
         try await withCrashAtEverySave(only: step, logger: GuideCluster.logger) {
             try await withTestCluster(nodes: 1, store: .shared) {
-                $0.processes = [Customer.self, Order.self, Erasure.self]
+                $0.processes = [Customer.self, Order.self, Room.self, Erasure.self]
             } body: { cluster in
                 let hub = cluster.hub
                 try await hub[Customer.self, "u-1"].move(to: "1 Elm Street")
+                let room = hub[Room.self, "lobby"]
+                try await room.say(.init(user: "u-1", text: "hello"))
                 for (order, user) in ["o-1": "u-1", "o-2": "u-1", "o-3": "u-2"] {
                     try await hub[Order.self, order].place("tea", for: user)
                 }
@@ -72,6 +97,10 @@ struct ErasingAUserTests {
                 #expect(try await hub[Erasure.self, "u-1"].isDone())
                 #expect(try await hub[Customer.self, "u-1"].address() == nil)
                 #expect(try await hub.query(Order.self).keys().items == ["o-3"])
+                let error = await #expect(throws: HubError.self) {
+                    for try await _ in room.events(after: .start) { break }
+                }
+                #expect(error?.code == .fellBehind)
             }
         }
     }

@@ -12,13 +12,21 @@ private let marker = "13 Marker Lane"
 /// Long enough for a journal to be stored in pieces.
 private let address = String(repeating: marker, count: 500)
 
+private struct Notice: Activity {
+    static var retry: ActivityRetry { .attempts(9, backOff: .seconds(3_600) ... .seconds(3_600)) }
+    struct Bounced: Error {}
+    var text: String
+
+    func run(_ context: ActivityContext) throws { throw Bounced() }
+}
+
 /// Puts an address into every part of its record.
 distributed actor Tenant: Entity, Journaled, Publishing {
     typealias Event = String
-    enum Change: Codable, Sendable { case moved(String) }
+    enum Change: Codable, Sendable { case moved(String), cleared }
     var state: [String] = []
 
-    func apply(_ change: Change) { if case .moved(let address) = change { state.append(address) } }
+    func apply(_ change: Change) { if case .moved(let address) = change { state.append(address) } else { state = [] } }
 
     distributed var addresses: [String] { state }
 
@@ -47,6 +55,14 @@ distributed actor Tenant: Entity, Journaled, Publishing {
     }
 
     distributed func heard(_ answer: SendAnswer<String>) throws { try record(.moved("heard")) }
+
+    distributed func forget(fails: Bool) throws {
+        try record(.cleared)
+        try dropEvents()
+        if fails { throw CancellationError() }
+    }
+
+    distributed func notify(_ text: String) async throws -> String { try await perform(Notice(text: text)) }
 
     distributed func eraseItself() async -> String {
         do { try await context.hub.erase(id.child) } catch { return "\(error)" }
@@ -109,6 +125,7 @@ struct ErasingTests {
         let store = SearchedStore()
         try await withTestCluster(nodes: 2) {
             ($0.processes, $0.store) = ([Tenant.self, Scribe.self], store)
+            $0.activities = [Notice.self]
             $0.dependencies[Logbook.self] = Logbook()
         } body: { cluster in
             try await body(cluster, store)
@@ -221,6 +238,53 @@ struct ErasingTests {
             try await cluster.advance(by: .seconds(60))
             try await cluster.hub.erase("payer", deadline: .seconds(120))
             #expect(try await shop.taken() == [5])
+        }
+    }
+
+    @Test("a failing activity is named, and can be given up while its process or the heir sleeps")
+    func failingActivity() async throws {
+        try await run { cluster, store in
+            let hub = cluster.hub
+            let first = try await hub[Tenant.self, "ada"].notify(marker)
+            let second = try await hub[Tenant.self, "ada"].notify(marker)
+            try await cluster.advance(by: .seconds(600))
+            try await hub.giveUp(send: first, of: "Tenant:ada", deadline: .seconds(120))
+            try await eventually {
+                let error = try await #require(throws: HubError.self) {
+                    try await hub.erase("Tenant:ada", deadline: .seconds(1))
+                }
+                return error.message.contains("waits for the activity \(second) (Notice).")
+            }
+            try await cluster.advance(by: .seconds(600))
+            try await hub.giveUp(send: second, of: "Tenant:ada", deadline: .seconds(120))
+            try await hub.erase("Tenant:ada", deadline: .seconds(120))
+            #expect(store.marked == [])
+            let error = await #expect(throws: HubError.self) { try await hub.giveUp(send: first, of: "Tenant:ada") }
+            #expect(error?.code == .unknownProcess)
+        }
+    }
+
+    @Test("dropped events are in no record, backup or feed, and a reader that had them goes on")
+    func droppedEvents() async throws {
+        try await run { cluster, store in
+            let views = try cluster.nodes.map { try cluster.hub(on: $0)[Tenant.self, "ada"] }
+            for view in views { try await view.move(to: address) }
+            await #expect(throws: (any Error).self) { try await views[0].forget(fails: true) }
+            let readers = views.map { $0.events(after: .start).makeAsyncIterator() }
+            for var reader in readers + readers { #expect(try await reader.next()?.value == address) }
+
+            try await views[0].forget(fails: false)
+            #expect(try await !cluster.hub.backupHasMarker())
+            try await eventually { store.marked.isEmpty }
+            try await views[0].move(to: "2 Oak Road")
+            for var reader in readers { #expect(try await reader.next()?.value == "2 Oak Road") }
+            for view in views {
+                let error = await #expect(throws: HubError.self) {
+                    for try await _ in view.events(after: .start) { break }
+                }
+                #expect(error?.code == .fellBehind)
+            }
+            withExtendedLifetime(readers) {}
         }
     }
 

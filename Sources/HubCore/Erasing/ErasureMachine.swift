@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The life of an erasure, on the node that was asked for it. It goes in rounds:
+//
+// 1. Stop the process, and leave its keys to its heir.
+// 2. Read what is saved of the process and of the heir.
+// 3. Have the heir drop its answers once its sends have ended, and then the dead letters their arguments.
+//
+// Callers are not kept out. A call between steps 1 and 3 starts the process again, and that copies the heir's answers.
+// So a second round always follows. The heir does not take back an answer that it has dropped, so that round is usually
+// the last. The machine does not rely on that: it goes on until step 2 finds none of the first round's answers.
+
+/// Decides the steps of one erasure. The driver performs ``step``, and reports with ``heard(_:at:)``.
+package struct ErasureMachine: Sendable {
+    package enum Step: Sendable {
+        /// Stop the process with ``StopOptions/leavesKeys``. → readProcess
+        case stop
+        /// Read the saved record of the process. → readHeir, stop
+        case readProcess
+        /// → eraseInHeir, deleteLeftovers
+        case readHeir
+        /// This comes first, because the sends that the heir gives up become dead letters. → eraseInDeadLetters
+        case eraseInHeir
+        /// → stop, deleteLeftovers
+        case eraseInDeadLetters
+        /// Delete the states that were set aside, and the unused pieces of journals. It is the last step.
+        case deleteLeftovers
+    }
+
+    package enum Answer: Sendable {
+        case done
+        /// It is empty if nothing is saved.
+        case record(LibraryState)
+        /// A shared store still has a state from before the erasure.
+        case oldState
+        /// The sends that a system process waits for, in words. If there are none, it has erased.
+        case openSends([String])
+        case failed(HubError)
+    }
+
+    package enum Next: Sendable {
+        /// Perform the machine's step.
+        case goOn(after: Duration)
+        case erased
+        case failed(HubError)
+    }
+
+    package let child: ChildID
+    package let deadline: Instant
+    package private(set) var step = Step.stop
+    /// The calls whose answers are to be erased; `nil` until the heir was read.
+    private var answered: Set<Once>?
+    /// The instances that have left the heir a send to the process itself. It takes their data into the next life.
+    private var selfSenders: Set<Stamp> = []
+    private var isStopped = false
+    /// Whether a stop has found the process since the system processes last erased.
+    private var hasRun = false
+    private var needsAnotherRound = true
+    /// What the erasure fails with if its deadline passes now.
+    private var obstacle: (code: HubError.Code, why: String)?
+
+    package init(_ child: ChildID, by deadline: Instant) {
+        self.child = child
+        self.deadline = deadline
+    }
+
+    package mutating func heard(_ answer: Answer, at now: Instant) -> Next {
+        switch answer {
+        case .failed(let error) where error.code != .unknownProcess: return failed(error, at: now)
+        case .oldState:
+            step = .stop
+            return wait(.notStored, "the store still has its state", at: now)
+        case .openSends(let sends) where !sends.isEmpty:
+            let advice = "give up each with giveUp(send:of:) or `phub set-aside give-up ID --of \(child)`"
+            let why = "it waits for \(sends.joined(separator: ", ")). Fix the cause, or \(advice)"
+            return wait(.deadlineExceeded, why, at: now)
+        case .record(let record): read(record)
+        case .done where step == .stop: hasRun = true
+        case .done, .openSends, .failed: break
+        }
+        return advance(at: now)
+    }
+
+    private mutating func read(_ record: LibraryState) {
+        if answered?.isDisjoint(with: record.answeredCalls) == false { needsAnotherRound = true }
+        guard step == .readHeir else { return }
+        answered = answered ?? record.answeredCalls
+        let lanes = record.allSends.map { EndedSend.Key($0.receiver, $0.id.origin) } + record.endedSends.keys
+        for lane in lanes where lane.receiver.child == child && selfSenders.insert(lane.origin).inserted {
+            needsAnotherRound = true
+        }
+    }
+
+    private mutating func advance(at now: Instant) -> Next {
+        isStopped = true
+        if step != .stop { obstacle = nil }
+        switch step {
+        case .stop: step = .readProcess
+        case .readProcess: step = .readHeir
+        case .readHeir: step = hasRun || needsAnotherRound ? .eraseInHeir : .deleteLeftovers
+        case .eraseInHeir: step = .eraseInDeadLetters
+        case .eraseInDeadLetters where needsAnotherRound:
+            guard now < deadline else {
+                return failure(.deadlineExceeded, "a call or a send may have started it again")
+            }
+            needsAnotherRound = false
+            hasRun = false
+            step = .stop
+        case .eraseInDeadLetters: step = .deleteLeftovers
+        case .deleteLeftovers: return .erased
+        }
+        return .goOn(after: .zero)
+    }
+
+    private mutating func failed(_ error: HubError, at now: Instant) -> Next {
+        guard isStopped else { return .failed(error) }
+        if let obstacle, error.code == .deadlineExceeded { return failure(obstacle.code, obstacle.why) }
+        // An heir stops by itself once it has nothing left.
+        if error.code == .processStopped { return wait(.deadlineExceeded, error.message, at: now) }
+        return failure(error.code, error.message)
+    }
+
+    private mutating func wait(_ code: HubError.Code, _ why: String, at now: Instant) -> Next {
+        obstacle = (code, why)
+        return now.advanced(by: Limits.copyRetry) < deadline ? .goOn(after: Limits.copyRetry) : failure(code, why)
+    }
+
+    private func failure(_ code: HubError.Code, _ why: String) -> Next {
+        let text = "\(child) is stopped but not fully erased, so repeat the erasure: \(why)"
+        return .failed(HubError(code, text, outcome: .unknown))
+    }
+}

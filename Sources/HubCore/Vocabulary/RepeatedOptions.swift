@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The rule of all our programs that no value is ignored in silence. Their parser keeps only the last value of an
+/// option that is not a list, and does not tell which options those are. So this tries the line with one value at a time.
+package enum RepeatedOptions {
+    /// - Parameter parse: returns a command whose description shows its values.
+    /// - Returns: none if all values count, or if the line has another fault for the parser to report.
+    package static func complaints(about words: [String], parse: ([String]) throws -> Any) -> [String] {
+        var complaints: [String] = []
+        for (name, uses) in options(in: words).sorted(by: { $0.key < $1.key }) where uses.count > 1 {
+            func command(withOnly kept: Range<Int>) -> String? {
+                var line = words
+                for use in uses.reversed() where use != kept { line.removeSubrange(use) }
+                return try? String(describing: parse(line))
+            }
+            guard let whole = try? String(describing: parse(words)) else { break }
+            if uses.last.flatMap(command) == whole, uses.contains(where: { command(withOnly: $0) != whole }) {
+                complaints.append("\(name) takes one value, but is given \(uses.count) times")
+            }
+        }
+        return complaints
+    }
+
+    /// Where each option is, with its value.
+    private static func options(in words: [String]) -> [String: [Range<Int>]] {
+        let words = words.prefix { $0 != "--" }
+        var uses: [String: [Range<Int>]] = [:]
+        for (place, word) in words.enumerated() where word.hasPrefix("--") {
+            if let sign = word.firstIndex(of: "=") {
+                uses[String(word[..<sign]), default: []].append(place..<place + 1)
+            } else if place + 1 < words.count, words[place + 1] == "-" || !words[place + 1].hasPrefix("-") {
+                uses[word, default: []].append(place..<place + 2)
+            }
+        }
+        return uses
+    }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+extension HandedState {
+    /// Its sends. A record that cannot be read makes none.
+    package var outbox: [KeptSend] { (try? RecordContents(self).library.allSends) ?? [] }
+
+    /// Gives up the sends that may have arrived since the backup. It needs none of the process's code.
+    ///
+    /// - Returns: their number.
+    package mutating func giveUp(_ sends: RestoredSends) throws(WireFault) -> Int {
+        let outbox = sends.isEmpty ? [] : outbox
+        let changes = sends.changes(givingUpIn: outbox)
+        guard !changes.isEmpty, let position else { return 0 }
+        append(try RecordForm.frame(of: changes, after: position.hash))
+        return outbox.count(where: sends.mayHaveArrived)
+    }
+}
