@@ -101,7 +101,7 @@ regressions)
     {
         sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt
         printf -- '--scenario %s\n' Simulation/Scenarios/*.txt
-        printf -- '--seeds 4 --start-seed 1 --nodes 3 --seconds 6 --profile %s\n' "${profiles[@]}" recommended majority activities overload
+        printf -- '--seeds 4 --start-seed 1 --nodes 3 --seconds 6 --profile %s\n' "${profiles[@]}" recommended majority activities overload erasures
     } |
         xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
             sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }' "$release"
@@ -134,7 +134,7 @@ traffic)
         echo "== $profile"
         "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-9 --profile "$profile"
     done
-    for profile in recommended majority activities overload; do
+    for profile in recommended majority activities overload erasures; do
         echo "== $profile"
         "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-5 --profile "$profile"
     done

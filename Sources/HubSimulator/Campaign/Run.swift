@@ -14,11 +14,11 @@ package struct RunResult: Sendable {
 
     /// The command that reproduces this run.
     package var replay: String {
-        let profile =
-            (plan.conditions.hubs.hasActivities
-            ? .activities : plan.conditions.hubs.hasRushes ? .overload : plan.profile).map {
-                " --profile \($0.rawValue)"
-            } ?? ""
+        var named = plan.profile
+        if plan.conditions.hubs.hasRushes { named = .overload }
+        if plan.conditions.hubs.hasActivities { named = .activities }
+        if plan.conditions.hubs.hasErasures { named = .erasures }
+        let profile = named.map { " --profile \($0.rawValue)" } ?? ""
         let hubs =
             plan.conditions.hubs.hubs == 0 ? " --without-hubs" : plan.conditions.hubs.hasGossip ? " --gossip" : ""
         return "phub-sim --seed \(plan.seed) --nodes \(plan.nodes) --seconds \(plan.duration / .seconds(1))\(profile)"

@@ -91,8 +91,11 @@ package struct Script: Sendable {
             default: throw Reason(text: "\(words[index]) is nothing to ask for")
             }
         }
-        guard step.target.isEmpty != [.send, .move].contains(verb) else {
-            throw Reason(text: "send and move need a target, and no other step has one")
+        guard step.target.isEmpty != [.send, .pay, .move].contains(verb) else {
+            throw Reason(text: "send, pay and move need a target, and no other step has one")
+        }
+        guard plan.conditions.hubs.store == .shared || ![.erase, .backup, .restore].contains(verb) else {
+            throw Reason(text: "\(verb) needs a setup with a shared store")
         }
         guard step.seat < plan.seats, verb != .move || Seats.seat(step.target[...]) ?? .max < plan.seats else {
             throw Reason(text: "no such node")

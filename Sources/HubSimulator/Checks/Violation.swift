@@ -84,6 +84,8 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case afresh
         /// No batch of a hub's driver does work in proportion to the number of children.
         case work
+        /// The store has nothing of what was erased.
+        case erased
         /// A scenario expects it.
         case expectation
     }

@@ -29,6 +29,8 @@ struct AskedWork {
     var isFleeting: Set<ChildID> = []
     /// The number that the `WakeMachine` has for this start.
     var wake: UInt64?
+    /// What an erasure or a restore does after this stop.
+    var goOn: ((HostedHub, ChildOutcome) -> Void)?
 
     /// Whether this start accepts an existing child.
     var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
@@ -224,6 +226,7 @@ extension HostedHub {
             if let wake = work.wake {
                 wakeInbox.append(WakeEvent(answer.outcome, of: answer.child, in: wake) { "not started" })
             }
+            if let goOn = work.goOn { later(.resumes { goOn($0, answer.outcome) }, after: 0) }
             checkRead(answer, work)
             checkUnread(answer, work)
             world.desiredEntries.answered(answer, work, self, registries)

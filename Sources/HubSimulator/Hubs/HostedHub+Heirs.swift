@@ -163,6 +163,7 @@ extension HostedHub {
         }
         if child == .deadLetters { return }
         if let meddler = world.meddler { parcel.bytes = debts.filter { !meddler.drops($0) }.flatMap(Parcel.bytes(of:)) }
+        change(agendaOf: number) { world.meddler?.change(heir: &$0) }
         change(agendaOf: number) { try? $0.take(parcel, at: wall) }
         world.stops.inherited[child] = wall
         let next = nextReview(of: number) ?? wall.later(by: Limits.heirReview)

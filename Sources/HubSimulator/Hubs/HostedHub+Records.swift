@@ -35,12 +35,15 @@ enum OncePurpose {
     /// Reports an attempt of an activity, or only wakes its process.
     case activity((HostedHub, ActivityReporting.Answer) -> Void)
 
+    /// A call without a key, of an erasure or to a wallet.
+    case plain((HostedHub, OngoingCall, CallBook.End) -> Void)
+
     func once(_ call: Int) -> Once? {
         switch self {
         case .key(_, let born): .key("\(call)", fingerprint: 1, KeyTerms(born: born))
         case .send(let send, _): send.once
         case .forget(let ended, _): .forget(ended.id)
-        case .parcel: nil
+        case .parcel, .plain: nil
         case .activity: .activity
         }
     }
@@ -144,6 +147,7 @@ extension HostedHub {
 
     private func execute(_ call: Int, in number: UInt64, mayOwe: Bool) {
         guard let child = instances[number]?.id.child else { return }
+        if world.erasingCalls[call] != nil { return eraseAnswers(for: call, in: number) }
         if child.isSystem { return takeParcel(call, in: number) }
         let state = world.calls.execute(call, in: number, on: self)
         instances[number]?.state = state
@@ -164,6 +168,7 @@ extension HostedHub {
             agenda.publish(bytes)
             return log.count == 0 ? 0 : CallBook.state(in: log[log.count - 1].bytes)
         }
+        if let receiver = world.restores.payments[call] { return sendPayment(to: receiver, in: number) }
         if world.isScripted { return runScriptedMethod(of: call, in: number) }
         if mayOwe, world.plan.conditions.hubs.hasActivities, !world.isClosing { mayPerform(in: number) }
         guard mayOwe, !world.isClosing, storeChance.below(2) == 0,
@@ -225,6 +230,7 @@ extension HostedHub {
         orphans[number]?.wake = nil
         let instance = instances[number].flatMap { $0.life.phase == .serving ? $0 : nil }
         guard let child = instance?.id.child ?? orphans[number]?.child else { return }
+        if isClosed(child) { return holdBack(number) }
         let isInTurn = instance?.gate.runningCount ?? 0 > 0
         let isMember = { [view] (run: Incarnation) in view?.members.contains { $0.incarnation == run } ?? true }
         guard
@@ -312,6 +318,7 @@ extension HostedHub {
     }
 
     func ended(_ ongoing: OngoingCall, _ purpose: OncePurpose, _ end: CallBook.End) {
+        if case .plain(let goOn) = purpose { return goOn(self, ongoing, end) }
         if case .activity(let goOn) = purpose { return goOn(self, answer(toReport: ongoing, end)) }
         if world.hasStops, case .send(let send, let number) = purpose { return ended(send, of: number, ongoing, end) }
         if world.hasStops, case .key = purpose, end == .answered { world.calls.end(ongoing.number, end, on: self) }
@@ -325,7 +332,7 @@ extension HostedHub {
 
     func report(_ delivery: Delivery, for purpose: OncePurpose) {
         switch purpose {
-        case .key, .activity: break
+        case .key, .activity, .plain: break
         case .parcel(let rest, let heir, let number, let work):
             guard delivery == .committed else { return post(.done(work, failure: "missed"), to: number) }
             deliver(rest, to: heir, of: number, as: work)

@@ -33,7 +33,7 @@ extension HostedHub {
         guard let number = open[call.child] else {
             return answer(call.waiter, .refusal(whereabouts(of: call.child)))
         }
-        guard isOwned else { return answer(call.waiter, .refusal(.partitioned)) }
+        guard isOwned, !isClosed(call.child) else { return answer(call.waiter, .refusal(.partitioned)) }
         var call = call
         call.waiter.deadline = call.deadline
         let turn = resident.mintTurn()

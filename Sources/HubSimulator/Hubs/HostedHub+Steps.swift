@@ -7,8 +7,14 @@ internal import HubCore
 extension HostedHub {
     func play(_ step: UserStep) {
         if isLeaving { return }
+        if step.verb == .restore { return restore(step.children.map { ChildID($0) }) }
         for child in step.children.map({ ChildID($0) }) {
             switch step.verb {
+            case .command: call(child, world.calls.begin(child, of: self), for: .key(attempts: 1), mayStart: true)
+            case .erase: erase(child)
+            case .pay: pay(from: child, to: ChildID(step.target))
+            case .backup: backUp(child)
+            case .restore: break
             case .follow: follow(child)
             case .stop: requestStop(of: child)
             case .move: move(child, to: NodeName(step.target), deadline: Limits.operationDeadline)
@@ -26,7 +32,7 @@ extension HostedHub {
         case .schedule: owe(child, in: number)
         case .send: makeSends(from: number, to: ChildID(step.target))
         case .perform: addActivity(in: number)
-        case .call, .follow, .stop, .move: break
+        case .call, .command, .follow, .stop, .move, .erase, .pay, .backup, .restore: break
         }
     }
 }

@@ -26,7 +26,7 @@ extension HostedHub {
         }
     }
 
-    private func requestStop(of child: ChildID, _ options: StopOptions) {
+    func requestStop(of child: ChildID, _ options: StopOptions) {
         stop([child], options)
         if let key = operations[lastOperation]?.key { world.stops.asked(key, toStop: child, at: world.now) }
     }

@@ -37,6 +37,7 @@ extension HostedHub {
         if world.isRushed, !resident.isLeaving { return rush() }
         guard !resident.isLeaving, calls.count < 64 else { return }
         probe()
+        if world.plan.conditions.hubs.hasErasures { eraseOrRestore() }
         // Users who were turned away try a node that starts.
         let isCrowd = overdue > .seconds(1) || (servesSince == nil && world.now > LivenessBook.startUp)
         for _ in 0..<(isCrowd ? 12 : 1) { callEntity() }
@@ -81,7 +82,7 @@ extension HostedHub {
         call(child, beginIdleCall(child, isUndone: false), within: Limits.callDeadline, mayStart: true)
     }
 
-    private func call(_ child: ChildID, withNewKey number: Int) {
+    func call(_ child: ChildID, withNewKey number: Int) {
         world.stops.keys.append((child, number, wall))
         call(child, number, for: .key(attempts: 1, born: wall), mayStart: true)
     }

@@ -100,6 +100,7 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var side: SideBook?
     @exclusivity(unchecked) var voter: SimulatedVoter
     @exclusivity(unchecked) var isPartitioned = false
+    @exclusivity(unchecked) var restoreMark = RestoreMark()
 
     /// Claims pending at the slow authority.
     @exclusivity(unchecked) var claims: [InstanceID] = []
@@ -171,6 +172,7 @@ extension HostedHub {
     /// Runs due errands, then the inbox in whole batches, then timers.
     func drive(at now: Instant) {
         self.now = now
+        adoptRestoreMark()
         let isPushed = resumeAt == nil && hasEvents
         resumeAt = nil
         while let time = errands.nextTime, time <= now.nanoseconds, let next = errands.popFirst() {

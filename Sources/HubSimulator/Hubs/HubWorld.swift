@@ -52,6 +52,9 @@ final class HubWorld {
     @exclusivity(unchecked) var stops = StopBook()
     @exclusivity(unchecked) var activities = ActivityLedger()
     @exclusivity(unchecked) var lives = LifeBook()
+    @exclusivity(unchecked) var restores = RestoreBook()
+    /// The calls of erasures to system processes, each with the open sends that it was last answered with.
+    @exclusivity(unchecked) var erasingCalls: [Int: [String]] = [:]
     @exclusivity(unchecked) var service = ServiceBook()
     /// `nil` in a world without time limits.
     @exclusivity(unchecked) var liveness: LivenessBook?

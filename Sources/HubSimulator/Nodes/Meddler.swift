@@ -36,6 +36,12 @@ package protocol Meddler: AnyObject {
     var ignoresRecords: Bool { get }
     /// Whether an heir drops this part of what it inherits.
     func drops(_ debt: RecordChange) -> Bool
+    /// Changes the record of an heir before it takes a parcel.
+    func change(heir: inout Agenda)
+    /// Changes what an erasure hears of a step.
+    func change(_ answer: inout ErasureMachine.Answer)
+    /// Changes what a restore knows of receivers before it saves.
+    func change(_ sends: inout RestoredSends)
 }
 
 extension Meddler {
@@ -64,4 +70,7 @@ extension Meddler {
     package var answersBeforeCopies: Bool { false }
     package var ignoresRecords: Bool { false }
     package func drops(_ debt: RecordChange) -> Bool { false }
+    package func change(heir: inout Agenda) {}
+    package func change(_ answer: inout ErasureMachine.Answer) {}
+    package func change(_ sends: inout RestoredSends) {}
 }

@@ -2,7 +2,7 @@
 
 /// What a scenario's user does on a node. A world with such steps has no random callers.
 package struct UserStep: Hashable, Sendable {
-    enum Verb: String { case call, schedule, send, perform, follow, stop, move }
+    enum Verb: String { case call, command, schedule, send, perform, follow, stop, move, erase, pay, backup, restore }
 
     var time: Time
     let seat: Int

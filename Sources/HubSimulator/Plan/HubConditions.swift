@@ -44,6 +44,7 @@ package struct HubConditions: Hashable, Sendable {
     /// Whether some calls perform an activity.
     package var hasActivities = false
     package var hasRushes = false
+    package var hasErasures = false
     /// Whether the steady kinds are entities.
     package var hasEntities = false
     /// The expiry of the entities that have one.

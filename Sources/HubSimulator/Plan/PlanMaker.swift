@@ -25,12 +25,13 @@ package struct PlanMaker {
 
     /// - Parameter profile: `nil` lets the seed draw its own mixture, and its own limits.
     package static func plan(seed: UInt64, nodes: Int, duration: Time, profile: Profile? = nil) -> Plan {
-        var base = profile == .overload ? .recommended : profile
+        var base = profile == .overload || profile == .erasures ? .recommended : profile
         if profile == .activities { base = seed.isMultiple(of: 2) ? .stops : .recommended }
         var maker = PlanMaker(seed: seed, nodes: nodes, duration: duration, profile: base)
         maker.plan.conditions.hubs.hasRushes = profile == .overload
         maker.draw()
         maker.plan.conditions.hubs.hasActivities = profile == .activities
+        maker.plan.conditions.hubs.hasErasures = profile == .erasures
         return maker.plan
     }
 
@@ -65,7 +66,7 @@ package struct PlanMaker {
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
-            case .overlaps, .recommended, .majority, .activities, .overload: []
+            case .overlaps, .recommended, .majority, .activities, .overload, .erasures: []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]

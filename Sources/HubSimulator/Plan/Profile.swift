@@ -53,6 +53,8 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     case activities
     /// As `recommended`, and each episode begins with a rush of several times the calls that the nodes can serve.
     case overload
+    /// As `recommended`, and operators erase entities that are being called, and restore some from backups.
+    case erasures
 
     /// Whether its children have synchronous copies, and recover between their troubles.
     var keepsState: Bool {

@@ -110,6 +110,7 @@ struct HubInspection {
             if hubs.isClosing, let state = states[child] { hubs.lives.checkKept(state, of: child, on: first) }
         }
         if hubs.hasStops, hubs.isClosing { hubs.stops.check(on: first) }
+        if hubs.isClosing { hubs.restores.check(on: first) }
         if hubs.isClosing { hubs.activities.check(on: first) }
         // While callers go on, an event may be on its way.
         if hubs.isClosing { for hub in serving { hub.checkReaders(states) } }

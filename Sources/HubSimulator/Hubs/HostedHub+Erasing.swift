@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Runs the `ErasureMachine`, and checks that an erasure ends in time and leaves nothing in the shared store.
+
+private struct SimulatedErasure {
+    var machine: ErasureMachine
+    let began: Time
+    let epoch: Epoch
+    /// What the store had of the process when the erasure began.
+    let secrets: Set<String>
+    var hasWaitedForSends = false
+}
+
+extension HostedHub {
+    private static let erasureDeadline = Duration.seconds(20)
+
+    /// Plays the operators of the profile `erasures`.
+    func eraseOrRestore() {
+        guard isReady else { return }
+        switch callChance.below(12) {
+        case 0:
+            let child = callChance.pick(StopBook.victims + StopBook.leavers)
+            erase(child)
+            for _ in 0..<callChance.below(8) {
+                let command = Errand.resumes { $0.call(child, withNewKey: $0.world.calls.begin(child, of: $0)) }
+                later(command, after: callChance.within(0...(.milliseconds(150))))
+            }
+        case 1: restore(Array(RestoreBook.wallets.prefix(1 + callChance.index(below: 3))))
+        case 2, 3: pay(from: callChance.pick(RestoreBook.wallets), to: ChildID("c\(callChance.below(6))"))
+        default: break
+        }
+    }
+
+    func erase(_ child: ChildID) {
+        guard isReady else { return }
+        let machine = ErasureMachine(child, by: now.advanced(by: Self.erasureDeadline))
+        performStep(
+            of: SimulatedErasure(machine: machine, began: world.now, epoch: mintEpoch(), secrets: data(of: child)))
+    }
+
+    func mintEpoch() -> Epoch { Epoch(Stamp(time: now.wallMilliseconds << 16, incarnation: node.incarnation)) }
+
+    /// Stops a process that may sleep, and goes on with its error.
+    func stop(_ child: ChildID, leavesKeys: Bool, then goOn: @escaping (HostedHub, HubError.Code?) -> Void) {
+        let time = Duration.nanoseconds(HubConditions.longestDeadline)
+        readRecord(of: child, by: now.advanced(by: time)) { hub, record, copy in
+            guard record != nil, !hub.isLeaving, !hub.isPartitioned else { return goOn(hub, .notStored) }
+            var options = StopOptions(deadline: time)
+            options.leavesKeys = leavesKeys
+            if hub.rows[child] == nil { options.sleepers[child] = copy?.epoch }
+            hub.requestStop(of: child, options)
+            hub.operations[hub.lastOperation]?.goOn = { hub, outcome in
+                goOn(hub, outcome == .failed(.unknown) ? .unknownProcess : outcome.isFailure ? .deadlineExceeded : nil)
+            }
+        }
+    }
+
+    private func performStep(of erasure: SimulatedErasure) {
+        let child = erasure.machine.child
+        switch erasure.machine.step {
+        case .stop:
+            stop(child, leavesKeys: true) { hub, code in
+                if let code { hub.fail(erasure, code) } else { hub.heard(.done, of: erasure) }
+            }
+        case .readProcess:
+            askDatabase { hub in
+                let stored = hub.store.state(of: child, at: 0)
+                if let stored, stored.hasState, stored.epoch < erasure.epoch {
+                    return hub.heard(.oldState, of: erasure)
+                }
+                hub.read(child, for: erasure)
+            } orElse: {
+                $0.fail(erasure, .notStored)
+            }
+        case .readHeir: read(child.heir, for: erasure)
+        case .eraseInHeir: ask(child.heir, for: erasure)
+        case .eraseInDeadLetters: ask(.deadLetters, for: erasure)
+        case .deleteLeftovers where storePlan.unwritten(.state(child)) != nil:
+            later(.resumes { $0.performStep(of: erasure) }, after: .milliseconds(10))
+        case .deleteLeftovers: heard(.done, of: erasure)
+        }
+    }
+
+    private func read(_ child: ChildID, for erasure: SimulatedErasure) {
+        readRecord(of: child, by: erasure.machine.deadline) { hub, record, _ in
+            if let record { hub.heard(.record(record), of: erasure) } else { hub.fail(erasure, .notStored) }
+        }
+    }
+
+    private func ask(_ target: ChildID, for erasure: SimulatedErasure) {
+        let number = world.calls.begin(target, of: self)
+        world.erasingCalls[number] = []
+        let purpose = OncePurpose.plain { hub, call, end in
+            guard end == .answered else {
+                return hub.fail(erasure, call.isStranger ? .unknownProcess : .processStopped)
+            }
+            hub.heard(.openSends(hub.world.erasingCalls[number] ?? []), of: erasure)
+        }
+        call(target, number, for: purpose)
+    }
+
+    /// The method of a system process. Simulated dead letters have no arguments to erase.
+    func eraseAnswers(for call: Int, in number: UInt64) {
+        guard instances[number]?.id.child != .deadLetters else { return }
+        world.erasingCalls[call] = instances[number]?.record?.writer.eraseAnswers() ?? []
+    }
+
+    private func fail(_ erasure: SimulatedErasure, _ code: HubError.Code) {
+        heard(.failed(HubError(code, "the step \(erasure.machine.step) has failed", outcome: .unknown)), of: erasure)
+    }
+
+    private func heard(_ answer: ErasureMachine.Answer, of erasure: SimulatedErasure) {
+        var erasure = erasure
+        var answer = answer
+        world.meddler?.change(&answer)
+        if case .openSends(let sends) = answer, !sends.isEmpty { erasure.hasWaitedForSends = true }
+        let step = erasure.machine.step
+        let next = erasure.machine.heard(answer, at: now)
+        world.reporter?(seat, "\(id) erasure of \(erasure.machine.child), \(step): \(next)")
+        switch next {
+        case .goOn(let pause): later(.resumes { $0.performStep(of: erasure) }, after: Time(pause))
+        case .erased:
+            checkErased(erasure)
+            // An instance may have yet to save what it has copied.
+            later(.resumes { $0.checkErased(erasure) }, after: .seconds(1))
+        case .failed(let error):
+            // Sends have a bound of their own, and activities have none.
+            guard let calm = world.liveness?.calmFrom, calm <= erasure.began, !resident.isLeaving,
+                !erasure.hasWaitedForSends
+            else { return }
+            complain(.unserved, "the erasure of \(erasure.machine.child) fails without a fault: \(error.message)")
+        }
+    }
+
+    private func checkErased(_ erasure: SimulatedErasure) {
+        guard let left = data(of: erasure.machine.child).intersection(erasure.secrets).min() else { return }
+        complain(.erased, "\(erasure.machine.child) was erased, and the store has \(left)")
+    }
+
+    /// All that the stored journals of a process and its heir hold, even if a later change has removed it.
+    private func data(of child: ChildID) -> Set<String> {
+        var data: Set<String> = []
+        for state in [child, child.heir].compactMap({ store.state(of: $0, at: 0)?.state }) {
+            if case let life = world.calls.first(of: CallBook.state(of: state)), life > 0 {
+                data.insert("the state that began with \(life)")
+            }
+            for change in (try? RecordContents(state).rest) ?? [] {
+                switch change {
+                case .key(let name, let answer): data.insert("the answer to key \(name), until \(answer.expires)")
+                case .received(let send, _, _?): data.insert("the answer to send \(send.text)")
+                case .send(let send): data.insert("the arguments of send \(send.id.text)")
+                default: break
+                }
+            }
+        }
+        return data
+    }
+}

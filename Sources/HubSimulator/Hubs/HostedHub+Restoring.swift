@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Runs the `RestoreMachine`, which overwrites chosen *wallets* in a shared store. A wallet only pays other entities,
+// because a restore may repeat timers and call-backs. All members learn of a mark at once.
+
+/// The backup, and the sends that restores have brought back. The ``StopBook`` checks that none takes effect twice.
+struct RestoreBook {
+    static let wallets: [ChildID] = ["w0", "w1", "w2"]
+
+    var mark = RestoreMark()
+    var backup: [ChildID: FoundCopy] = [:]
+    /// The receiver of each call that pays.
+    var payments: [Int: ChildID] = [:]
+    /// When each wallet's last restore was completed, and its outbox then.
+    var restored: [ChildID: (time: Time, sends: [Int])] = [:]
+
+    /// Call this at rest.
+    func check(on hub: HostedHub) {
+        let world = hub.world
+        for (wallet, outbox) in restored.sorted(by: { $0.key < $1.key })
+        where outbox.time + OnceBook.patience <= world.now {
+            for send in outbox.sends where world.stops.deadLetters[send] != .unknown {
+                hub.complain(.lost, "send \(send) of \(wallet) was restored, and is not reported as doubtful")
+            }
+        }
+    }
+}
+
+private struct SimulatedRestore {
+    var machine = RestoreMachine(.overwrite)
+    var sends = RestoredSends(keepsExisting: false)
+    let mark: RestoreMark
+    let entries: [(child: ChildID, copy: FoundCopy)]
+}
+
+extension HostedHub {
+    func pay(from wallet: ChildID, to receiver: ChildID) {
+        let number = world.calls.begin(wallet, of: self)
+        world.restores.payments[number] = receiver
+        let purpose = OncePurpose.plain { hub, _, _ in
+            if !hub.world.isScripted, hub.world.restores.backup[wallet] == nil || hub.callChance.below(3) == 0 {
+                hub.backUp(wallet)
+            }
+        }
+        call(wallet, number, for: purpose, mayStart: true)
+    }
+
+    func sendPayment(to receiver: ChildID, in number: UInt64) {
+        let payment = KeptCall("owed", CallBook.bytes(of: world.calls.begin(receiver, of: self)))
+        let start = origin(of: receiver)
+        change(agendaOf: number) { try? $0.send(payment, to: Receiver(receiver, of: id, kind: "any"), start: start) }
+    }
+
+    func backUp(_ child: ChildID) {
+        guard !isClosed(child), var copy = store.state(of: child, at: 0), let position = copy.state.position,
+            // For the checkers, a restored process begins a new life.
+            let frame = try? RecordForm.frame(of: [.state(version: 1, CallBook.bytes(of: 0))], after: position.hash)
+        else { return }
+        copy.state.append(frame)
+        world.restores.backup[child] = copy
+    }
+
+    func isClosed(_ child: ChildID) -> Bool { restoreMark.phase(of: child) != .open }
+
+    func adoptRestoreMark() {
+        guard restoreMark != world.restores.mark else { return }
+        restoreMark = world.restores.mark
+        post(.restoreMarked(restoreMark))
+    }
+
+    /// The record of a closed process waits. Once its instance has ended, its sends are discarded.
+    func holdBack(_ number: UInt64) {
+        orphans[number]?.agenda.discardSends()
+        wakeAgenda(number, after: Time(Limits.copyRetry))
+    }
+
+    /// It repeats an unfinished restore instead, if there is one.
+    func restore(_ children: [ChildID]) {
+        let last = world.restores.mark
+        let entries = (last.only?.sorted() ?? children).compactMap { id in world.restores.backup[id].map { (id, $0) } }
+        guard !entries.isEmpty,
+            let mark = last.closed(by: resident.mint(), only: Set(entries.map(\.0)), at: now.wallMilliseconds)
+        else { return }
+        performStep(of: SimulatedRestore(mark: mark, entries: entries))
+    }
+
+    private func performStep(of restore: SimulatedRestore) {
+        guard let step = restore.machine.step, isReady, step == .close || world.restores.mark == restore.mark else {
+            return
+        }
+        var restore = restore
+        world.reporter?(seat, "\(id) restore of \(restore.entries.map(\.child)): \(step)")
+        switch step {
+        case .close:
+            world.restores.mark = restore.mark
+            for entry in restore.entries { world.restores.restored[entry.child] = nil }
+            return heard(.closed(onAllMembers: true), of: restore)
+        case .stop: return stop(restore.entries.map(\.child)[...], for: restore, stopped: 0)
+        case .findReceivers:
+            for entry in restore.entries { restore.sends.add(outbox: entry.copy.state.outbox) }
+            for entry in restore.entries { restore.sends.restores(entry.child, of: id, to: entry.copy) }
+            world.meddler?.change(&restore.sends)
+        case .save: for entry in restore.entries { save(entry.copy, of: entry.child, restore.sends) }
+        case .release:
+            for (child, copy) in restore.entries {
+                guard let stored = store.state(of: child, at: 0), stored.hasState else { return }
+                if stored.isDormant { askStore(.saveState(child, stored.released(due: copy.state.due)), for: .none) }
+            }
+        case .open: open(after: restore)
+        case .checkVacant, .clear, .record: break
+        }
+        heard(.done, of: restore)
+    }
+
+    private func stop(_ children: ArraySlice<ChildID>, for restore: SimulatedRestore, stopped: Int) {
+        guard let child = children.first else { return heard(.stopped(stopped), of: restore) }
+        stop(child, leavesKeys: false) { hub, code in
+            guard code == nil || code == .unknownProcess, hub.world.restores.mark == restore.mark else { return }
+            hub.stop(children.dropFirst(), for: restore, stopped: stopped + (code == nil ? 1 : 0))
+        }
+    }
+
+    private func save(_ copy: FoundCopy, of child: ChildID, _ sends: RestoredSends) {
+        var copy = copy
+        guard (try? copy.state.giveUp(sends)) != nil else { return complain(.wire, "a send cannot be encoded") }
+        let earlier = store.state(of: child, at: 0).map { [$0] } ?? []
+        let time = max(mintEpoch(), earlier.first?.epoch ?? .none).stamp.time + 1
+        let epoch = Epoch(Stamp(time: time, incarnation: node.incarnation))
+        askStore(.saveState(child, copy.renewed(under: epoch, copies: 1, replacing: earlier)), for: .none)
+    }
+
+    private func open(after restore: SimulatedRestore) {
+        world.restores.mark = restore.mark.advanced(to: .open)
+        for hub in world.hubs(of: id) { hub.timerIndex = TimerIndex() }
+        for (child, copy) in restore.entries {
+            let foreign = copy.state.outbox.filter {
+                restore.mark.phase(of: $0.receiver.child) == .open && !$0.receiver.kind.isSystem
+            }
+            world.restores.restored[child] = (world.now, foreign.map { CallBook.state(in: $0.call.arguments) })
+        }
+    }
+
+    /// A step ends once the store has its writes.
+    private func heard(_ answer: RestoreMachine.Answer, of restore: SimulatedRestore) {
+        let goOn = Errand.resumes { hub in
+            guard restore.entries.allSatisfy({ hub.storePlan.unwritten(.state($0.child)) == nil }) else {
+                return hub.heard(answer, of: restore)
+            }
+            var next = restore
+            next.machine.heard(answer)
+            hub.performStep(of: next)
+        }
+        later(goOn, after: .milliseconds(20))
+    }
+}
