@@ -24,6 +24,7 @@ let package = Package(
         .executable(name: "RecordFuzz", targets: ["RecordFuzz"]),
         .executable(name: "ClientFuzz", targets: ["ClientFuzz"]),
         .executable(name: "StoreFuzz", targets: ["StoreFuzz"]),
+        .executable(name: "ZoneFuzz", targets: ["ZoneFuzz"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0")
@@ -50,5 +51,6 @@ let package = Package(
         .executableTarget(name: "ClientFuzz", dependencies: ["HubClient"], swiftSettings: settings),
         .target(name: "HubStores", dependencies: ["HubCore"], swiftSettings: settings),
         .executableTarget(name: "StoreFuzz", dependencies: ["HubCore", "HubStores"], swiftSettings: settings),
+        .executableTarget(name: "ZoneFuzz", swiftSettings: settings),
     ]
 )

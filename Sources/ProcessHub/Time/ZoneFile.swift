@@ -150,3 +150,12 @@ extension [UInt8] {
         }
     }
 }
+
+extension Calendar {
+    /// The Gregorian calendar in UTC.
+    static let universal = {
+        var calendar = Calendar(identifier: .gregorian)
+        calendar.timeZone = .gmt
+        return calendar
+    }()
+}

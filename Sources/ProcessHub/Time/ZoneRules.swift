@@ -61,12 +61,3 @@ struct ZoneRules: Sendable {
             ])
     }
 }
-
-extension Calendar {
-    /// The Gregorian calendar in UTC.
-    static let universal = {
-        var calendar = Calendar(identifier: .gregorian)
-        calendar.timeZone = .gmt
-        return calendar
-    }()
-}

@@ -1,0 +1,1 @@
+../../../Sources/ProcessHub/Time/ZoneFile.swift
