@@ -9,6 +9,8 @@ package struct RestoredSends: Sendable {
     private struct Known: Sendable {
         /// A digest of its state, if the restore has the receiver.
         var backedUp: UInt64?
+        /// Where its record ends. An interrupted restore may have appended the sends that it gave up.
+        var end: (position: JournalPosition, turns: UInt64)?
         /// Whether it stays as it is, and may have run since the backup.
         var staysAhead = false
     }
@@ -21,6 +23,8 @@ package struct RestoredSends: Sendable {
     package init(keepsExisting: Bool) { self.keepsExisting = keepsExisting }
 
     package var isEmpty: Bool { receivers.isEmpty }
+    /// Whether the dead letters may stay as they are, without those that were retried since the backup.
+    package var keepsDeadLetters: Bool { keepsExisting || wholeHubs.isEmpty }
 
     /// Call this for all processes first.
     package mutating func add(outbox: [KeptSend]) {
@@ -31,6 +35,7 @@ package struct RestoredSends: Sendable {
 
     package mutating func restores(_ child: ChildID, of hub: HubID, to copy: FoundCopy) {
         receivers[hub]?[child]?.backedUp = Self.digest(of: copy)
+        receivers[hub]?[child]?.end = copy.state.position.map { ($0, copy.turns) }
     }
 
     /// The receivers to look for, once the restore has stopped what it overwrites.
@@ -54,7 +59,10 @@ package struct RestoredSends: Sendable {
     }
 
     package mutating func compare(_ child: ChildID, of hub: HubID, stored copy: FoundCopy) {
-        guard let digest = receivers[hub]?[child]?.backedUp, digest == Self.digest(of: copy) else { return }
+        guard copy.hasState, let known = receivers[hub]?[child],
+            known.backedUp == Self.digest(of: copy)
+                || known.end.map({ $0.turns == copy.turns && copy.state.contains($0.position) }) == true
+        else { return }
         receivers[hub]?[child]?.staysAhead = false
     }
 

@@ -341,7 +341,8 @@ extension Feed {
         defer { endWaitForStore(at: now) }
         var newest = stored
         // The directories that have the later events may be out of reach.
-        if !isStoreShared, isLogStored, let log, stored.end.number < log.end.number,
+        if !isStoreShared, isLogStored, let log,
+            (stored.end.number, stored.start.number) < (log.end.number, log.start.number),
             stored.end.history <= log.end.history
         {
             newest = log

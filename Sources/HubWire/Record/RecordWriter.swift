@@ -101,6 +101,8 @@ package struct RecordWriter: Sendable {
     /// - Returns: `nil` if there is no journal, or it would be too large itself.
     package mutating func snapshotWithoutState(with gate: GateCopy) throws(WireFault) -> HandedState? {
         guard isJournaled, journal != nil else { return nil }
+        // The journal would keep the events that were dropped.
+        for case .eventsBegin in agenda.changes ?? [] { return nil }
         var longer = self
         guard let state = try longer.append(agenda.changes ?? [], gate), state.byteCount <= Limits.stateBytes else {
             return nil

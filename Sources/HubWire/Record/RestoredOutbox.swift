@@ -10,8 +10,11 @@ extension HandedState {
     ///
     /// - Returns: their number.
     package mutating func giveUp(_ sends: RestoredSends) throws(WireFault) -> Int {
-        let outbox = sends.isEmpty ? [] : outbox
-        let changes = sends.changes(givingUpIn: outbox)
+        let outbox = sends.isEmpty && !sends.keepsDeadLetters ? [] : outbox
+        var changes = sends.changes(givingUpIn: outbox)
+        for parcel in outbox where parcel.receiver.kind == .deadLetters && sends.keepsDeadLetters {
+            changes += [.sendRemoved(parcel.receiver), .send((try? Parcel.repeating(parcel)) ?? parcel)]
+        }
         guard !changes.isEmpty, let position else { return 0 }
         append(try RecordForm.frame(of: changes, after: position.hash))
         return outbox.count(where: sends.mayHaveArrived)

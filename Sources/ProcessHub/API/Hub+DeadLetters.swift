@@ -149,7 +149,11 @@ extension Hub {
         let end = Clock.elapsed().advanced(by: deadline)
         var wasFound = try await giveUp(send, in: sender, by: end)
         // A stop passes the send on, even while it is being given up.
-        if !sender.isSystem, try await giveUp(send, in: sender.heir, by: end) { wasFound = true }
+        if !sender.isSystem, !wasFound || !runtime.isKnown(sender) || runtime.isKnown(sender.heir),
+            try await giveUp(send, in: sender.heir, by: end)
+        {
+            wasFound = true
+        }
         let time = Clock.elapsed().duration(to: end)
         if !wasFound, let box = try? await runtime.handler.records.savedRecord(of: .deadLetters, within: time),
             let retry = box.firstOfLane(named: send), retry.sender == sender || retry.receiver.child == sender

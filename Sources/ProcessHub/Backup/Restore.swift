@@ -160,13 +160,23 @@ final class Restore {
     }
 
     private func findReceivers(in hub: HubID) async throws {
-        sends.found(try await find(sends.sought(in: hub), in: hub), in: hub)
-        guard options.existing != .overwrite else { return }
-        try await compareKeptReceivers(in: hub)
+        let sought = sends.sought(in: hub)
+        sends.found(try await find(sought, in: hub), in: hub)
+        if options.existing != .overwrite { try await compareKeptReceivers(in: hub) }
         let restored = sends.restored(in: hub)
-        let heirs = Set(try await find(restored.map(\.heir), in: hub))
-        sends.found(restored.filter { heirs.contains($0.heir) }, in: hub)
+        let notInFile = Set(sought).subtracting(restored).sorted()
+        // Such a receiver may have started, paid a process that is kept, and stopped without a trace.
+        if options.existing == .keep, !isResumed(in: hub), !notInFile.isEmpty,
+            try await !site.page(of: hub, after: nil).batches.isEmpty
+        {
+            sends.found(notInFile, in: hub)
+        }
+        let mayHaveHeir = notInFile + (options.existing == .overwrite ? [] : restored)
+        let heirs = Set(try await find(mayHaveHeir.map(\.heir), in: hub))
+        sends.found(mayHaveHeir.filter { heirs.contains($0.heir) }, in: hub)
     }
+
+    private func isResumed(in hub: HubID) -> Bool { closed[hub]?.wasClosed == true }
 
     private func find(_ ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
         var found: [ChildID] = []
@@ -206,7 +216,8 @@ final class Restore {
             if case let count = try copy.state.giveUp(sends), count > 0 { counts[entry.child.id] = count }
             return BackupEntry(entry.child, copy)
         }
-        if options.existing == .keep, !counts.isEmpty {
+        // An interrupted restore has reported none of those that it gave up.
+        if options.existing == .keep, !isResumed(in: hub), !counts.isEmpty {
             for kept in try await site.existing(among: counts.keys.sorted(), in: hub) { counts[kept] = nil }
         }
         givenUp += counts.values.reduce(0, +)

@@ -63,6 +63,7 @@ extension Publishing {
     ///
     /// The next save has neither them nor the earlier changes of a ``Journaled`` process. Readers that have every event
     /// go on, and the others get ``HubError/Code/fellBehind``. So call it before the method publishes anything.
+    /// A caller whose reply was lost just then gets ``HubError/Code/replyGone``.
     ///
     /// - Throws: ``HubError/Code/processStopped`` if the instance has ended.
     public func dropEvents() throws(HubError) {

@@ -313,6 +313,22 @@ extension RestoredSendsTests {
         }
     }
 
+    @Test("a send is reported if its receiver has started and stopped since the backup", arguments: [true, false])
+    func passingReceiver(overwrites: Bool) async throws {
+        try await withBank { cluster, hub in
+            let site = WatchedSite(hub) { if $0 == "after " { try await self.account("z", hub).pay(10, to: "new") } }
+            try await site.backUp(hub.id, to: file)
+            try await eventually { try await hub.pending(of: "z").sendCount == 0 }
+            if !overwrites { try await cluster.advance(by: .seconds(30)) }
+            for id in ["z", "new"] as [ChildID] { try await hub.stop(id) }
+            try await hub.restoreBackup(from: file, options: overwrites ? overwrite : .init(existing: .keep))
+            try await cluster.advance(by: .seconds(5))
+            let letters = try await hub.deadLetters().count
+            #expect(try await account("new", hub).balance == 10 - 10 * letters)
+            #expect(overwrites || letters == 1)
+        }
+    }
+
     @Test("a send that its receiver's heir knows is reported, and a repeated restore into a new cluster delivers it")
     func resumed() async throws {
         try await withBank { cluster, hub in
