@@ -6,7 +6,9 @@ package import HubStores
 extension PostgresStore: FieldIndexing {
     private static let listingGaps = Schema.call("process_hub_gaps", parameters: 7)
 
-    package func search(_ searches: [IndexSearch], in hub: HubID) async throws -> IndexAnswer? {
+    package func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws
+        -> IndexAnswer?
+    {
         guard try await database.mayIndex() else { return nil }
         // A search without tags has no gaps.
         let all = searches.enumerated().flatMap { place, search in
@@ -14,14 +16,16 @@ extension PostgresStore: FieldIndexing {
         }
         var answer = IndexAnswer()
         var counts: [Int: Int] = [:]
-        let isSplit = searches.count > 1
-        for row in try await database.query(Schema.finding(searches: searches.count), all, columns: isSplit ? 4 : 3) {
+        let isSplit = searches.count + prefixes.count > 1
+        let statement = Schema.finding(searches: searches.count, listings: prefixes.count)
+        for row in try await database.query(statement, all + prefixes.map { .bytes($0) }, columns: isSplit ? 4 : 3) {
             switch String(decoding: row[0], as: UTF8.self) {
             case "match":
                 let search = isSplit ? number(row[3]) : 0
                 answer.matches.append((row[1], row[2]))
                 counts[search, default: 0] += 1
                 if counts[search] == searches.dropFirst(search).first?.limit { answer.ends.append(row[1]) }
+            case "value": answer.values[row[2], default: []].append(Array(row[1].dropFirst(row[2].count)))
             case "gap": answer.gaps.append(child(at: row[1]))
             default: answer.count += number(row[1])
             }
@@ -43,7 +47,8 @@ extension PostgresStore: FieldIndexing {
     package func values(after prefix: [UInt8], in hub: HubID, limit: Int) async throws -> [[UInt8]] {
         guard try await database.mayIndex() else { return [] }
         let parameters: [PostgresParameter] = [.name(cluster), .name(hub), .bytes(prefix), .number(Int64(limit))]
-        return try await database.query(Schema.listingValues, parameters).map { Array($0[0].dropFirst(prefix.count)) }
+        let statement = Schema.listingValues(after: "$3::bytea", limit: "$4")
+        return try await database.query(statement, parameters).map { Array($0[0].dropFirst(prefix.count)) }
     }
 
     package func gaps(in fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) async throws -> (

@@ -5,11 +5,11 @@ package import HubCore
 /// A shared store that indexes the ``StoredRecord/fields`` of the states that it writes, in the same transaction. A
 /// state that is written without them becomes a *gap*.
 package protocol FieldIndexing: HubStore {
-    /// Finds matches and gaps at one moment. It returns one gap more than ``Limits/scannedEntities`` at most.
+    /// Finds matches, the gaps of the first search, and the values after each prefix, all at one moment. Gaps and values
+    /// end at one more than ``Limits/scannedEntities``.
     ///
-    /// - Parameter searches: they have the same gaps.
     /// - Returns: `nil` unless the store is ready for fields.
-    func search(_ searches: [IndexSearch], in hub: HubID) async throws -> IndexAnswer?
+    func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws -> IndexAnswer?
 
     /// The different ways in which the entries with a prefix go on, up to their ids.
     func values(after prefix: [UInt8], in hub: HubID, limit: Int) async throws -> [[UInt8]]
@@ -41,6 +41,8 @@ package struct IndexAnswer: Sendable {
     package var matches: [(place: [UInt8], state: [UInt8])] = []
     /// The last place of each search that has reached its limit.
     package var ends: [[UInt8]] = []
+    /// By their prefix.
+    package var values: [[UInt8]: [[UInt8]]] = [:]
     package var count = 0
     package var gaps: [ChildID] = []
 

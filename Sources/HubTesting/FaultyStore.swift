@@ -50,8 +50,8 @@ extension FaultyStore: ReadingInWrites where Base: ReadingInWrites {
 }
 
 extension FaultyStore: FieldIndexing where Base: FieldIndexing {
-    func search(_ searches: [IndexSearch], in hub: HubID) async throws -> IndexAnswer? {
-        try await reached().search(searches, in: hub)
+    func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws -> IndexAnswer? {
+        try await reached().search(searches, listing: prefixes, in: hub)
     }
 
     func values(after prefix: [UInt8], in hub: HubID, limit: Int) async throws -> [[UInt8]] {

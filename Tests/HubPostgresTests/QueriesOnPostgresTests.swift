@@ -41,7 +41,84 @@
         distributed func put(_ new: State) { state = new }
     }
 
+    distributed actor Letter: Entity {
+        struct Mail: RawRepresentable, Codable, Hashable {
+            let rawValue: String
+            static func == (one: Self, other: Self) -> Bool { one.rawValue.lowercased() == other.rawValue.lowercased() }
+            func hash(into hasher: inout Hasher) { hasher.combine(rawValue.lowercased()) }
+        }
+        struct State: Codable { var city = "", mail = Mail(rawValue: "") }
+
+        static var fields: [Field<State>] { [Field("city", \.city), Field("mail", \.mail)] }
+        var state = State()
+        distributed func put(_ city: String, _ mail: String) { state = State(city: city, mail: Mail(rawValue: mail)) }
+    }
+
     extension PostgresTests {
+        private func copying(_ child: String, times: Int) -> String {
+            """
+            insert into process_hub_records (cluster, hub, part, child, version, value, layout, entries)
+            select cluster, hub, part, child || convert_to('-' || n, 'UTF8'), version, value, layout, entries
+            from process_hub_records, generate_series(1, \(times)) n where (part, child) = ('state', '\(child)')
+            """
+        }
+
+        @Test("values with their own equality are no gaps, and the entries of 1.2 do not decide them", .live)
+        func ownEquality() async throws {
+            let database = try await TestDatabase()
+            try await withTestCluster(nodes: 1) { [address = database.address] in
+                $0.processes = [Letter.self]
+                $0.store = .postgres(address)
+            } body: { cluster in
+                for mail in ["ada", "Ada", "Bob"] { try await cluster.hub[Letter.self, mail].put("Kiel", mail) }
+                try await cluster.hub[Letter.self, "far"].put("Oslo", "Ada")
+                try await database.execute(copying("Letter:far", times: 10_001))
+                let all = cluster.hub.query(Letter.self).deadline(.seconds(120))
+                let ada = Letter.Mail(rawValue: "ada")
+                #expect(try await all.where(\.city == "Kiel").where(\.mail == ada).keys().items == ["Ada", "ada"])
+                #expect(try await all.where(\.city == "Kiel").where(\.mail != ada).count() == 1)
+                let shapes = try #require(cluster.hub.fields(of: Letter.kind))
+                let tags = try FieldSet(shapes, of: Letter.kind, stateVersion: nil).tags
+                    .map { String(decoding: $0, as: UTF8.self) }
+                try await database.execute(
+                    """
+                    update process_hub_records set value = 'x', flip = not flip,
+                        layout = convert_to('\(tags.joined())', 'UTF8'), entries = convert_to('\(tags[2])sAda!', 'UTF8')
+                    where part = 'state' and position('far-' in child) > 0
+                    """)
+                #expect(await failure { try await all.where(\.mail == ada).count() }.contains("filling in"))
+            }
+        }
+
+        @Test("a search for each value misses no entity that changes, and may read more of one value", .live)
+        func splitSearches() async throws {
+            let database = try await TestDatabase()
+            try await withTestCluster(nodes: 1) { [address = database.address] in
+                $0.processes = [Crate.self]
+                $0.store = .postgres(address)
+            } body: { cluster in
+                let sorted = cluster.hub.query(Crate.self).sorted(by: \.size).deadline(.seconds(120))
+                let crate = cluster.hub[Crate.self, "0"]
+                try await crate.put(.init(city: "Kiel"))
+                let changes = Task {
+                    for turn in 0..<100 { try await crate.put(.init(size: .init(rawValue: turn % 2))) }
+                }
+                for _ in 0..<50 { #expect(try await sorted.keys().items == ["0"]) }
+                try await changes.value
+
+                let long = String(repeating: "x", count: 300)
+                for size in 1...30 {
+                    try await cluster.hub[Crate.self, "\(size)"].put(.init(city: long, size: .init(rawValue: size)))
+                }
+                try await database.execute(copying("Crate:30", times: 400))
+                #expect(try await sorted.where(\.city != long).keys().items == ["0"])
+
+                let cursor = try #require(try await sorted.limit(1).keys().next)
+                let edited = QueryCursor(rawValue: cursor.rawValue.replacing("3030", with: "3031"))
+                #expect(await failure { try await sorted.keys(after: edited) }.contains("the cursor"))
+            }
+        }
+
         @Test("while a large kind has the entries of 1.2, a query is right or says why it cannot be", .live)
         func formerEntries() async throws {
             let database = try await TestDatabase()
@@ -66,7 +143,10 @@
                 let all = cluster.hub.query(Crate.self).deadline(.seconds(120))
                 #expect(try await all.where(\.city == "Kiel").count() == 10_003)
                 #expect(try await all.where(\.size <= Crate.Rank(rawValue: 1)).count() == 6_669)
-                #expect(try await all.where(\.rank == Crate.Rank(rawValue: 5)).keys().items == ["5"])
+                #expect(try await all.count() == 10_003)
+                #expect(try await all.where(\.size == Crate.Rank(rawValue: 1)).count() == 3_334)
+                let ranked = all.where(\.rank == Crate.Rank(rawValue: 5))
+                #expect(await failure { try await ranked.keys() }.contains("filling in"), "too many values to check")
                 #expect(try await all.sorted(by: \.size).limit(2).keys().items == ["new", "10001"])
                 #expect(
                     await failure { try await all.sorted(by: \.rank).keys() }.contains("make its rawValue the field"))

@@ -2,10 +2,10 @@
 
 /// The fields of a kind, and the entries that an entity has in an index.
 ///
-/// An *entry* is a tag and a value. The *tag* is a hash of the kind, its state's version, and the field's name and type.
+/// An *entry* is a tag and a value. The *tag* is a hash of the kind, its versions, and the field's name and type.
 /// So a release never trusts entries that were made before its migration. A collection has an entry for each element.
-/// With `sortedBy`, each entry has a twin that ends with the other field's value. One more entry has only the kind's own
-/// tag.
+/// With `sortedBy`, each entry has a twin that ends with the other field's value. Two more entries have only a tag of
+/// the kind. A field whose value hashes unlike its raw value also has a *mark*, which is searched like another field.
 package struct FieldSet: Sendable {
     /// With the space before it.
     package static let tagBytes = 12
@@ -20,16 +20,24 @@ package struct FieldSet: Sendable {
     package let kind: ProcessKind
     package let shapes: [FieldShape]
     package let kindTag: [UInt8]
+    /// Its entries list the kind. A node of 1.2 may add one of `kindTag` to an entity that queries leave out.
+    let listTag: [UInt8]
+    /// Whether these are the tags of release 1.2, which wrote no marks.
+    package let isFormer: Bool
+    /// The fields, and then their marks.
     let members: [Member]
     /// The kind's own first.
     package let tags: [[UInt8]]
-    private let layout: [UInt8]
+    package let layout: [UInt8]
     /// The row of an entity that has never changed, or has asked to stop.
     package let leftOut: FieldRow
 
     /// - Parameter stateVersion: `nil` for the tags of release 1.2.
     /// - Throws: ``HubError`` that says what is wrong with a declaration.
-    package init(_ shapes: [FieldShape], of kind: ProcessKind, stateVersion: Int?) throws(HubError) {
+    package init(_ shapes: [FieldShape], of kind: ProcessKind, stateVersion: Int?, changeVersion: Int = 1)
+        throws(HubError)
+    {
+        let version = stateVersion.map { changeVersion == 1 ? "\($0)" : "\($0).\(changeVersion)" }
         func check(_ isValid: Bool, _ rule: @autoclosure () -> String) throws(HubError) {
             if !isValid { throw HubError(.invalidConfiguration, "\(kind): \(rule())", outcome: .notExecuted) }
         }
@@ -44,36 +52,42 @@ package struct FieldSet: Sendable {
             try check(!shapes[..<place].contains { $0.name == name }, "two fields are named \(name)")
             var key = [UInt8(ascii: ",")]
             FieldValue.text(name).write(json: &key)
-            var member = Member(tag: Self.tag(kind, [shape], stateVersion), jsonKey: key + ":".utf8)
+            var member = Member(tag: Self.tag(kind, [shape], version), jsonKey: key + ":".utf8)
             if let other = shape.sortedBy {
                 member.twin = shapes.firstIndex { $0.name == other && other != name && $0.hasOrder }
-                    .map { (Self.tag(kind, [shape, shapes[$0]], stateVersion), $0) }
+                    .map { (Self.tag(kind, [shape, shapes[$0]], version), $0) }
                 try check(
                     member.twin != nil,
                     "\(name) is sorted by \(other), which must be another field, and no collection")
             }
             members.append(member)
         }
-        (self.kind, self.shapes, self.members, kindTag) = (kind, shapes, members, Self.tag(kind, []))
-        tags = [kindTag] + members.flatMap { [$0.tag] + ($0.twin.map { [$0.tag] } ?? []) }
+        self.kind = kind
+        self.shapes = shapes
+        self.members = members + shapes.map { Member(tag: Self.tag(kind, [$0], "mark"), jsonKey: []) }
+        isFormer = version == nil
+        kindTag = Self.tag(kind, [])
+        listTag = isFormer ? kindTag : Self.tag(kind, [], "list")
+        let ofKind = isFormer ? [kindTag] : [kindTag, listTag]
+        tags = ofKind + members.flatMap { [$0.tag] + ($0.twin.map { [$0.tag] } ?? []) }
         layout = tags.flatMap(\.self)
         // With the tags of 1.2, a node of that release does not take it for a gap, and give it entries.
         let former = stateVersion == nil ? [] : try FieldSet(shapes, of: kind, stateVersion: nil).tags.dropFirst()
-        leftOut = FieldRow(layout: (tags + former).prefix(2 * Limits.fields.count + 1).flatMap(\.self))
+        leftOut = FieldRow(layout: (tags + former).prefix(2 * Limits.fields.count + 2).flatMap(\.self))
     }
 
-    static func tag(_ kind: ProcessKind, _ shapes: [FieldShape], _ stateVersion: Int? = nil) -> [UInt8] {
+    static func tag(_ kind: ProcessKind, _ shapes: [FieldShape], _ version: String? = nil) -> [UInt8] {
         let names = shapes.map { "\t\($0.name)\t\($0.scalar.rawValue)\($0.isList ? "s" : "")" }
-        let version = stateVersion.map { "\n\($0)" } ?? ""
-        let hash = XXHash64.hash(kind.rawValue + names.joined() + version)
+        let marked = shapes.map { $0.operators.hashesAsRaw == nil ? "" : "\t\($0.name)" }.joined()
+        let suffix = version.map { "\n\($0)\(marked)" } ?? ""
+        let hash = XXHash64.hash(kind.rawValue + names.joined() + suffix)
         return [space] + (0..<tagBytes - 1).map { 0x30 + UInt8(hash >> (6 * $0) & 63) }
     }
 
     /// How the ids of the kind's entities begin.
     package var start: [UInt8] { Array(kind.rawValue.utf8) + ":".utf8 }
 
-    /// A collection that is too large is missing from the layout, and so is a value that only its type can compare.
-    /// Queries of that field then read this entity's state.
+    /// A collection that is too large is missing from the layout. Queries of that field then read this entity's state.
     ///
     /// - Parameter values: one for each field.
     package func row(of values: [FieldValue]) -> FieldRow {
@@ -81,7 +95,9 @@ package struct FieldSet: Sendable {
         row.entries.reserveCapacity(40 * tags.count)
         row.json.reserveCapacity(32 * tags.count)
         row.entries += kindTag
-        for (member, value) in zip(members, values) {
+        if !isFormer { row.entries += listTag }
+        for (field, value) in values.enumerated() {
+            let member = members[field]
             let start = row.entries.count
             if case .list(let elements) = value {
                 let fits = elements.count <= Limits.fieldList.elements
@@ -96,25 +112,16 @@ package struct FieldSet: Sendable {
             } else {
                 add(member, of: values, to: &row.entries) { value.write(to: &$0) }
             }
+            if !shapes[field].indexes(value) { row.entries += members[mark(of: field)].tag + FieldValue.none.bytes }
             row.json += member.jsonKey
             value.write(json: &row.json)
         }
         row.json.replaceSubrange(..<min(1, row.json.count), with: "{".utf8)
         row.json.append(UInt8(ascii: "}"))
-        for field in values.indices where !shapes[field].indexes(values[field]) { remove(field, from: &row) }
         return row
     }
 
-    private func remove(_ field: Int, from row: inout FieldRow) {
-        let twins = members.compactMap(\.twin).filter { $0.field == field || $0.tag == members[field].twin?.tag }
-        let removed = [members[field].tag] + twins.map(\.tag)
-        func kept(_ list: [UInt8]) -> [UInt8] {
-            let items: [[UInt8]] = list.split(separator: Self.space).map { [Self.space] + $0 }
-            return items.filter { !removed.contains(Array($0.prefix(Self.tagBytes))) }.flatMap(\.self)
-        }
-        row.layout = kept(row.layout)
-        row.entries = kept(row.entries)
-    }
+    package func mark(of field: Int) -> Int { shapes.count + field }
 
     private func add(_ member: Member, of values: [FieldValue], to bytes: inout [UInt8], value: (inout [UInt8]) -> Void)
     {

@@ -26,10 +26,16 @@ package struct FieldShape: Sendable {
 
     package var hasOrder: Bool { !isList }
 
-    /// Whether an index can hold the value.
+    /// Whether an index can tell what the value equals.
     func indexes(_ value: FieldValue) -> Bool {
         guard let hashesAsRaw = operators.hashesAsRaw else { return true }
-        return value.elements.allSatisfy { hashesAsRaw($0) != false }
+        guard case .list(let elements) = value else { return hashesAsRaw(value) != false }
+        return elements.allSatisfy { hashesAsRaw($0) != false }
+    }
+
+    package func indexes(stored bytes: [UInt8]) -> Bool {
+        FieldValue.cutText(at: bytes) == nil
+            && FieldValue(bytes: bytes, of: scalar).map { has($0) && indexes($0) } == true
     }
 
     /// Whether only the type's own operator can decide a condition.

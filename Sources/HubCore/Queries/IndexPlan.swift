@@ -23,12 +23,13 @@ package struct IndexSearch: Sendable {
     package var stateBytes = 0
 }
 
-/// What a query asks of an index. Each entity that it may return is a gap, or a match of one search.
+/// What a query asks of an index. Each entity that it may return is a gap, or a match of a search.
 ///
 /// An index knows only bytes. If a field's type has its own operators and few values, there is a search for each value
 /// that they accept. Whatever else the index cannot decide is left out, and decided by reading the matches' states.
+/// Entities with a mark get searches of their own, so an entity whose state is needed may be found twice.
 package struct IndexPlan: Sendable {
-    /// They all have the same gaps.
+    /// The gaps are those of the first.
     package var searches: [IndexSearch] = []
     /// The fields whose conditions or order are left out.
     package fileprivate(set) var undecided: [Int] = []
@@ -39,16 +40,11 @@ package struct IndexPlan: Sendable {
     package func needsState(at place: [UInt8]) -> Bool { !undecided.isEmpty || FieldValue.cutText(at: place) != nil }
 
     /// Asks for more matches.
-    ///
-    /// - Returns: `false` if that would be too many.
-    package mutating func widen() -> Bool {
-        let most = Limits.scannedEntities / searches.count + 1
-        guard let limit = searches.first?.limit, limit < most else { return false }
+    package mutating func widen() {
         for place in searches.indices {
-            searches[place].limit = min(4 * limit, most)
+            searches[place].limit = searches[place].limit.map { min(4 * $0, Limits.scannedEntities + 1) }
             searches[place].stateBytes = 0
         }
-        return true
     }
 }
 
@@ -70,9 +66,19 @@ extension QueryMachine {
         return listed
     }
 
+    /// The fields whose raw values stand in for their type's `==`. That is wrong for entities with a mark.
+    package var fieldsEquatedAsRaw: [Int] {
+        let equated = terms.conditions.filter { condition in
+            let shape = fields.shapes[condition.field]
+            return shape.operators.hashesAsRaw != nil && !condition.comparison.isOrder && condition.value != .none
+                && !shape.needsOperator(for: condition)
+        }
+        return Set(equated.map(\.field)).sorted()
+    }
+
     /// - Parameters:
     ///   - indexed: has the tags to search.
-    ///   - stored: all values in the index, for those ``fieldsToList`` that have few.
+    ///   - stored: all values in the index, for those ``fieldsToList`` that have few, and for marks.
     package func plan(in indexed: FieldSet, stored: [Int: [[UInt8]]]) -> IndexPlan {
         let choices = choices(among: stored)
         var plan = IndexPlan()
@@ -80,6 +86,10 @@ extension QueryMachine {
             let needsOperator = fields.shapes[condition.field].needsOperator(for: condition)
             if needsOperator || condition.isLong { plan.undecided.append(condition.field) }
         }
+        let marked = fieldsEquatedAsRaw.filter {
+            !indexed.isFormer && choices[0][$0] == nil && stored[fields.mark(of: $0)]?.isEmpty != true
+        }
+        plan.undecided += marked
         plan.needsAll = terms.limit == nil && !plan.undecided.isEmpty
         if let sort = terms.sort, ownOrder != nil, choices[0][sort] == nil {
             plan.undecided.append(sort)
@@ -89,13 +99,23 @@ extension QueryMachine {
         let extra = terms.sort.map { fields.shapes[$0].scalar } == .text ? 3 : 1
         let limit = plan.needsAll ? Limits.scannedEntities + 1 : terms.limit.map { $0 + extra }
         for choice in choices {
-            var search = IndexSearch(fields: indexed, isDescending: terms.isDescending, limit: limit)
-            search.aim(
-                at: conditions(with: choice), sort: plan.needsAll ? nil : terms.sort,
-                after: plan.needsAll ? [] : start(with: choice))
-            plan.searches.append(search)
+            let usual = conditions(with: choice)
+            for conditions in [usual] + marked.map({ askingForMark(of: $0, among: marked, in: usual) }) {
+                var search = IndexSearch(fields: indexed, isDescending: terms.isDescending, limit: limit)
+                search.aim(
+                    at: conditions, sort: plan.needsAll ? nil : terms.sort,
+                    after: plan.needsAll ? [] : start(with: choice))
+                plan.searches.append(search)
+            }
         }
         return plan
+    }
+
+    private func askingForMark(of field: Int, among marked: [Int], in conditions: [Condition]) -> [Condition] {
+        var others = conditions.filter { !marked.contains($0.field) }
+        let place = conditions.prefix { !marked.contains($0.field) }.count
+        others.insert(Condition(fields.mark(of: field), .equal, .none), at: place)
+        return others
     }
 
     /// Whether the matches that a search has left for later cannot change the result.
@@ -160,7 +180,7 @@ extension IndexSearch {
         let first = conditions.firstIndex { $0.comparison != .notEqual }
         // All entries in the range begin with the tag and `fixed`, and go on with a value of `ranged`.
         var ranged = first.map { conditions[$0].field } ?? sort
-        var tag = ranged.map { fields.members[$0].tag } ?? fields.kindTag
+        var tag = ranged.map { fields.members[$0].tag } ?? fields.listTag
         var fixed: [UInt8] = []
         var rest = conditions
         if let first, let field = ranged, field != sort, !rest[first].comparison.isOrder, !rest[first].value.isNaN {

@@ -29,8 +29,9 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
         }
         after = [UInt8].decoding(hex: cursor.utf8.dropFirst(8))
         let value = Self.value(at: after)
-        let isKnown = ownOrder.map { FieldValue(bytes: value, of: $0.scalar).map($0.has) == true } ?? true
-        guard self.cursor(at: after) == cursor, after.contains(FieldSet.space), isKnown else {
+        guard self.cursor(at: after) == cursor, after.contains(FieldSet.space),
+            ownOrder.map({ FieldValue(bytes: value, of: $0.scalar).map($0.has) == true }) ?? true
+        else {
             let why = "the cursor is not from a query of \(fields.kind) with this order"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
@@ -44,8 +45,10 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
     /// It names no version of the state, so that it outlasts a deploy.
     private func cursor(at place: [UInt8]) -> String {
         let order = terms.sort.map { FieldSet.tag(fields.kind, [fields.shapes[$0]]) } ?? fields.kindTag
+        // An edited value should not reach the initializer of a user's type.
+        let checked = ownOrder == nil ? order : order + place
         var text: [UInt8] = []
-        text.append(hex: XXHash64.hash(order, seed: terms.isDescending ? 1 : 0), digits: 8)
+        text.append(hex: XXHash64.hash(checked, seed: terms.isDescending ? 1 : 0), digits: 8)
         for byte in place { text.append(hex: UInt64(byte), digits: 2) }
         return String(decoding: text, as: UTF8.self)
     }

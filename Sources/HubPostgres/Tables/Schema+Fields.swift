@@ -198,29 +198,38 @@ extension Schema {
         end $$;
         """
 
-    /// One statement, so that all searches share a snapshot. If they are several, a fourth column numbers them.
-    static func finding(searches: Int) -> String {
-        if searches == 1 { return call("process_hub_find", parameters: 18) }
+    /// One statement, so that searches and listings share a snapshot. If they are several, a fourth column numbers the
+    /// searches. The last parameters are the prefixes to list.
+    static func finding(searches: Int, listings: Int) -> String {
+        if searches + listings == 1 { return call("process_hub_find", parameters: 18) }
         let calls = (0..<searches).map { search in
             let parameters = (1...18).map { "$\(18 * search + $0)" }.joined(separator: ", ")
             return "select *, int8send(\(search)) from process_hub_find(\(parameters))"
         }
-        return "select * from (\(calls.joined(separator: " union all "))) found"
+        let lists = (0..<listings).map { listing in
+            let prefix = "$\(18 * searches + listing + 1)::bytea"
+            let values = listingValues(after: prefix, limit: "$6")
+            return "select 'value'::bytea, value, \(prefix), ''::bytea from (\(values)) listing"
+        }
+        return "select * from (\((calls + lists).joined(separator: " union all "))) found"
     }
 
     /// Reads one entry for each value.
-    static let listingValues = """
+    static func listingValues(after prefix: String, limit: String) -> String {
+        """
         select value from (
             with recursive listed (value) as (
-                select \(firstValue(from: "$3::bytea"))
-                union all select \(firstValue(from: "value || '!'::bytea")) from listed where value is not null)
-            select value from listed where value is not null limit $4) found
+                select \(firstValue(after: prefix, from: prefix))
+                union all select \(firstValue(after: prefix, from: "value || '!'::bytea"))
+                from listed where value is not null)
+            select value from listed where value is not null limit \(limit)) found
         """
+    }
 
-    private static func firstValue(from start: String) -> String {
+    private static func firstValue(after prefix: String, from start: String) -> String {
         """
         (select substring(entry for position(' '::bytea in entry) - 1) from process_hub_entries
-        where scope = process_hub_lock($1, $2) and entry >= \(start) and entry < $3::bytea || '\\x7f'::bytea
+        where scope = process_hub_lock($1, $2) and entry >= \(start) and entry < \(prefix) || '\\x7f'::bytea
         order by entry limit 1)
         """
     }

@@ -78,7 +78,7 @@ extension HubRuntime {
         var unreadable: HubError?
         while true {
             let began = clock.now
-            if isLong, try await !index.takesTurn(at: fields.kindTag, of: id) { return nil }
+            if isLong, try await !index.takesTurn(at: fields.layout, of: id) { return nil }
             if isLong, reported.map({ began - $0 >= Limits.backfill.report }) ?? true {
                 logger.notice("filling in the fields of \(fields.kind): \(min(seen, total)) of \(total) entities")
                 reported = began

@@ -68,7 +68,7 @@ extension Entity {
         else { return false }
         let isUnchanged =
             info.record?.state.withLock { $0.agenda.state.showsWork } == false
-            && (try? codec.encode(state) == codec.encode(first)) == true
+            && codec.comparable(state).map { $0 == codec.comparable(first) } == true
         if !isUnchanged { cell.state.withLock { $0.unchanged = nil } }
         return isUnchanged
     }

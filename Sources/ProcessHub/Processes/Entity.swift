@@ -89,7 +89,8 @@ extension Entity {
                 former.newName.map { !$0.isEmpty && !$0.contains(".") } ?? true,
                 "the new name of \(former.path) must be a name without a path: move a property with migrate(_:)")
         }
-        let table = try FieldTable(fields, of: kind, stateVersion: stateVersion)
+        let changeVersion = (self as? any Journaled.Type)?.changeVersion ?? 1
+        let table = try FieldTable(fields, of: kind, stateVersion: stateVersion, changeVersion: changeVersion)
         let presence = (self as? any PresenceTracking.Type).map {
             MethodPlan(
                 kind: kind, name: MethodName(PresenceReport.name), identifier: "", isIdempotent: true,

@@ -34,10 +34,12 @@ public struct Field<State>: @unchecked Sendable {  // A key path does not change
 final class FieldTable<State>: Sendable {
     let declared: [Field<State>]
     let set: FieldSet
-    /// With the tags of release 1.2. `nil` after a migration, since its entries do not tell their state's version.
-    let formerSet: FieldSet?
+    /// With the tags of release 1.2.
+    let formerSet: FieldSet
+    /// If so, the values under those tags may be outdated, since they do not tell their version.
+    let isMigrated: Bool
 
-    init(_ fields: [Field<State>], of kind: ProcessKind, stateVersion: Int) throws(HubError) {
+    init(_ fields: [Field<State>], of kind: ProcessKind, stateVersion: Int, changeVersion: Int) throws(HubError) {
         if let field = fields.first(where: { $0.shape == nil }) {
             let why =
                 "\(kind): the field \(field.name) is a \(TypeText(type(of: field.path).valueType)), but must be a String, "
@@ -45,8 +47,10 @@ final class FieldTable<State>: Sendable {
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         declared = fields
-        set = try FieldSet(fields.compactMap(\.shape), of: kind, stateVersion: stateVersion)
-        formerSet = stateVersion == 1 ? try FieldSet(set.shapes, of: kind, stateVersion: nil) : nil
+        set = try FieldSet(
+            fields.compactMap(\.shape), of: kind, stateVersion: stateVersion, changeVersion: changeVersion)
+        formerSet = try FieldSet(set.shapes, of: kind, stateVersion: nil)
+        isMigrated = stateVersion != 1 || changeVersion != 1
     }
 
     func values(of state: State) -> [FieldValue] { declared.map { $0.value(state) } }

@@ -86,12 +86,14 @@ private enum FieldForms {
         form.shape.operators.equal = equality(of: type, original)
         if let type = Value.self as? any Comparable.Type { form.shape.operators.order = order(of: type, original) }
         form.shape.operators.hashesAsRaw = nil
-        guard let own = Value.self as? any Hashable.Type, let inner = Value.RawValue.self as? any Hashable.Type else {
+        guard let own = Value.self as? any Hashable.Type, let inner = Value.RawValue.self as? any Hashable.Type,
+            let ownHash = hash(of: Value.self, as: own), let rawHash = hash(of: Value.RawValue.self, as: inner)
+        else {
             return form
         }
         form.shape.operators.hashesAsRaw = { value in
             if raw.shape.operators.hashesAsRaw?(value) == false { return false }
-            return original(value).map { hash($0, as: own) == hash($0.rawValue, as: inner) }
+            return original(value).map { ownHash($0) == rawHash($0.rawValue) }
         }
         return form
     }
@@ -106,10 +108,13 @@ private enum FieldForms {
 
 // In these functions, `Same` is `Value` with a conformance that was found at run time.
 extension FieldForms {
-    private static func hash<Value, Same: Hashable>(_ value: Value, as _: Same.Type) -> Int {
-        var hasher = Hasher()
-        (value as? Same)?.hash(into: &hasher)
-        return hasher.finalize()
+    private static func hash<Value, Same: Hashable>(of _: Value.Type, as _: Same.Type) -> ((Value) -> Int)? {
+        let hash: (Same) -> Int = { value in
+            var hasher = Hasher()
+            value.hash(into: &hasher)
+            return hasher.finalize()
+        }
+        return hash as Any as? (Value) -> Int
     }
 
     private static func equality<Value, Same: Equatable>(of _: Same.Type, _ original: @escaping (FieldValue) -> Value?)

@@ -129,15 +129,19 @@ extension QueryRun {
         }
         var widenings = 0
         while found.answer.gaps.count <= Limits.scannedEntities {
-            if found.plan.needsAll, found.answer.matches.count > Limits.scannedEntities { throw tooLarge(found.plan) }
+            let matches = found.answer.matches
+            let isLarge =
+                matches.count > Limits.scannedEntities && Set(matches.map(\.place)).count > Limits.scannedEntities
+            if found.plan.needsAll, isLarge { throw tooLarge(found.plan) }
             var attempt = self
             try await attempt.take(found)
             if found.answer.ends.allSatisfy(attempt.machine.isSettled) {
                 self = attempt
                 return true
             }
+            if isLarge { throw tooLarge(found.plan) }
             widenings += 1
-            guard let wider = try await ask(index, in: found.plan.searches[0].fields, widenings) else { return false }
+            guard let wider = try await ask(index, in: found.plan.searches[0].fields, widenings) else { break }
             found = wider
         }
         if machine.terms.isPlain { return false }
@@ -145,21 +149,37 @@ extension QueryRun {
         throw failure(
             .overloaded,
             "about \(left) entities lack one of its fields, which the hub is filling in. It cannot do that for a state "
-                + "of a later version, a very large collection, or a value that hashes unlike its raw value")
+                + "of a later version, or a very large collection")
     }
 
     private func ask(_ index: any FieldIndexing, in fields: FieldSet, _ widenings: Int = 0) async throws -> Found? {
         var stored = try await values(of: machine.fieldsToList, in: fields, index)
+        // Most types have no marks, and the search shows if this one has. Without marks, each value has to be checked.
+        for field in machine.fieldsEquatedAsRaw where !fields.isFormer { stored[fields.mark(of: field)] = [] }
+        let unmarked = fields.isFormer ? machine.fieldsEquatedAsRaw : []
         var attempts = 0
         while true {
             var plan = machine.plan(in: fields, stored: stored)
             if wantsStates, plan.searches.count == 1, !plan.needsAll {
                 plan.searches[0].stateBytes = Limits.readInWriteBytes
             }
-            for _ in 0..<widenings where !plan.widen() { throw tooLarge(plan) }
-            guard let answer = try await index.search(plan.searches, in: runtime.id) else { return nil }
-            // The searches have missed an entity that took a new value just before them.
-            let later = try await values(of: Array(stored.keys), in: fields, index)
+            for _ in 0..<widenings { plan.widen() }
+            let prefixes = Set(unmarked).union(stored.keys).map(fields.prefix)
+            guard let answer = try await index.search(plan.searches, listing: prefixes, in: runtime.id) else {
+                return nil
+            }
+            for field in unmarked {
+                let all = answer.values[fields.prefix(of: field)] ?? []
+                guard all.count <= Limits.scannedEntities, all.allSatisfy(fields.shapes[field].indexes(stored:)) else {
+                    return nil
+                }
+            }
+            // The searches have missed any entity whose value the plan did not know.
+            var later: [Int: [[UInt8]]] = [:]
+            for field in stored.keys {
+                let all = answer.values[fields.prefix(of: field)] ?? []
+                if all.count <= Limits.querySplit.searches { later[field] = all }
+            }
             if stored.allSatisfy({ later[$0.key]?.allSatisfy($0.value.contains) == true }) { return (plan, answer) }
             attempts += 1
             stored = attempts < Limits.querySplit.attempts ? later : [:]
@@ -181,7 +201,9 @@ extension QueryRun {
 
     /// The fields as release 1.2 has indexed them, if that gives the right result. They serve during an upgrade.
     private func formerFields(in index: any FieldIndexing) async throws -> FieldSet? {
-        guard let former = reader.table.formerSet, let prefixes = machine.misleadingPrefixes(in: former) else {
+        let former = reader.table.formerSet
+        if machine.terms.conditions.isEmpty, machine.terms.sort == nil { return former }
+        guard !reader.table.isMigrated, let prefixes = machine.misleadingPrefixes(in: former) else {
             return nil
         }
         for prefix in prefixes {
@@ -202,6 +224,7 @@ extension QueryRun {
             let isWhole = !StoredForm.mayHavePieces(value) || (try? StoredForm.copy(from: value).runs.isEmpty) == true
             machine.found(at: place, .stored(isWhole ? value : []))
         }
+        unread = Set(unread).sorted()
         for first in stride(from: 0, to: unread.count, by: Limits.scanBatch) {
             let ids = Array(unread[first...].prefix(Limits.scanBatch))
             for state in try await runtime.ownStorage.storedStates(of: ids) { try await read(state.child, in: [state]) }

@@ -29,11 +29,23 @@ struct FieldSetTests {
     @Test("so do the tags of a state's version")
     func versionedTags() throws {
         let fields = try FieldSet([shape("user", .text)], of: "Order", stateVersion: 1)
-        #expect(text(fields.row(of: [.none]).layout) == #" SIXA@E=YP56 cXY`Gb6TM;;"#)
+        #expect(text(fields.row(of: [.none]).layout) == #" SIXA@E=YP56 ^[S7Ik9OiY; cXY`Gb6TM;;"#)
         #expect(text(fields.leftOut.layout).hasSuffix(" 5gbQVG2KX[<"))
     }
 
-    @Test("so do the bytes of values, and they can be read back")
+    @Test("a field gets a new tag with a new version of changes, or a type that may have marks")
+    func newTags() throws {
+        var mail = shape("mail", .text)
+        let before = try FieldSet([mail], of: "Order", stateVersion: 1).prefix(of: 0)
+        #expect(try FieldSet([mail], of: "Order", stateVersion: 1, changeVersion: 2).prefix(of: 0) != before)
+        mail.operators.hashesAsRaw = { _ in false }
+        let marked = try FieldSet([mail], of: "Order", stateVersion: 1)
+        #expect(marked.prefix(of: 0) != before)
+        #expect(
+            text(marked.row(of: [.text("Ada")]).entries) == #" SIXA@E=YP56 ^[S7Ik9OiY; WTFg?e>F3b8sAda! 9ma=<57d6D<!"#)
+    }
+
+    @Test("the bytes of values stay, and they can be read back")
     func values() {
         let cases: [(FieldValue, FieldShape.ValueType, String)] = [
             (.text("\u{E9} "), .text, "s~c3~a9#P!"), (.integer(-2), .integer, "nfffffffffffffffe"),

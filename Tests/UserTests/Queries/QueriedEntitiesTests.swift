@@ -28,14 +28,17 @@ private distributed actor Bin: Entity {
 }
 
 private distributed actor JournaledBin: Entity, Journaled {
-    static var fields: [Field<Int>] { [Field("count", \.self)] }
-    static var errors: [any (Error & Codable & Sendable).Type] { [TooFew.self] }
-    var state = 0
+    /// Each decoding gives the set another order.
+    struct State: Codable { var count = 0, shelves = Set(0..<40) }
 
-    func apply(_ change: Int) { state += change }
+    static var fields: [Field<State>] { [Field("count", \.count)] }
+    static var errors: [any (Error & Codable & Sendable).Type] { [TooFew.self] }
+    var state = State()
+
+    func apply(_ change: Int) { state.count += change }
     distributed func add(_ count: Int) throws {
         try record(count)
-        if state < 0 { throw TooFew() }
+        if state.count < 0 { throw TooFew() }
     }
 }
 
@@ -113,7 +116,7 @@ struct QueriedEntitiesTests {
         }
         func expect(_ keys: [String]) async throws {
             #expect(try await cluster.hub.query(Bin.self).keys().items == keys + ["waiting"])
-            #expect(try await cluster.hub.query(JournaledBin.self).where(\.self < 9).keys().items == keys)
+            #expect(try await cluster.hub.query(JournaledBin.self).where(\.count < 9).keys().items == keys)
         }
         for id in ["emptied", "refused", "waiting"] { #expect(await !add(-1, to: id, key: "first")) }
         for count in [1, -1] { #expect(await add(count, to: "emptied", key: "\(count)")) }
