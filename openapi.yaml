@@ -746,12 +746,13 @@ paths:
     parameters:
       - {$ref: "#/components/parameters/id"}
       - {$ref: "#/components/parameters/hub"}
-      - {name: of, in: query, schema: {$ref: "#/components/schemas/ID"}, description: "Its process, for an activity or a send that is not listed as stuck"}
     post:
       tags: [state]
       summary: Gives up a stuck send, unless its next attempt succeeds
       operationId: giveUp
       description: It ends in its sender's answer method, or as a dead letter.
+      parameters:
+        - {name: of, in: query, schema: {$ref: "#/components/schemas/ID"}, description: "Its process, for an activity or a send that is not listed as stuck"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}
