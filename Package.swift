@@ -10,6 +10,10 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("InternalImportsByDefault"),
 ]
 
+/// For the targets in which the tests' searches spend their time. CI optimises them, and keeps their bounds checks.
+let searched =
+    settings + (Context.environment["PHUB_OPTIMISE"] == "1" ? [.unsafeFlags(["-O", "-assert-config", "Debug"])] : [])
+
 /// Naming a trait turns the default ones off, so the others enable these too.
 let usual: Set = ["Admin", "Etcd"]
 /// A package is fetched only if one of its uses is unconditional or has its trait.
@@ -75,12 +79,12 @@ let package = Package(
                 .product(name: "DequeModule", package: "swift-collections"),
                 .product(name: "HeapModule", package: "swift-collections"),
             ],
-            swiftSettings: settings),
-        .target(name: "HubWire", dependencies: ["CSwiftRuntime", "HubCore"], swiftSettings: settings),
+            swiftSettings: searched),
+        .target(name: "HubWire", dependencies: ["CSwiftRuntime", "HubCore"], swiftSettings: searched),
         .target(
             name: "HubSimulator",
             dependencies: ["HubCore", "HubWire", .product(name: "HeapModule", package: "swift-collections")],
-            swiftSettings: settings),
+            swiftSettings: searched),
         .executableTarget(
             name: "phub-sim",
             dependencies: [

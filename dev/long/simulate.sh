@@ -3,14 +3,13 @@
 # Runs the simulator, optimised, on many more seeds than the suite does.
 #
 #   dev/long/simulate.sh [SEEDS [FIRST]]     SEEDS seeds (default 500) of each profile and of random mixes, from FIRST
-#   dev/long/simulate.sh regressions         the seeds that have found a bug, the scenarios, the known bugs, and four
-#                                            seeds of each profile
+#   dev/long/simulate.sh regressions [SIM]   the seeds that have found a bug, the scenarios, the known bugs, and four
+#                                            seeds of each profile; SIM is a simulator that is built already
 #   dev/long/simulate.sh planted [MOST [FIRST [BUGS]]]
 #                                            seeds needed to find each planted bug, up to MOST (default 20000), from
 #                                            FIRST; BUGS is an optional comma-separated filter
 #   dev/long/simulate.sh same [SEEDS]        the same seeds give the same traces: twice, with deterministic hashing, and in
 #                                            a debug build
-#   dev/long/simulate.sh build               builds the simulator, and prints its path
 #   dev/long/simulate.sh traffic             what membership sends in a quiet cluster of 50, 200 and 1000 nodes
 set -euo pipefail
 export PHUB_FULL=1
@@ -52,7 +51,7 @@ let package = Package(
             swiftSettings: settings),
         .executableTarget(
             name: "phub-sim",
-            dependencies: ["HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+            dependencies: ["HubCore", "HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
             swiftSettings: settings),
         .target(
             name: "TestTools",
@@ -88,9 +87,8 @@ simulator() { # configuration
 profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities)
 
 case "${1:-}" in
-build) simulator release ;;
 regressions)
-    release=$(simulator release)
+    release=${2:-$(simulator release)}
     for bug in Simulation/KnownBugs/*.txt; do
         [ -e "$bug" ] || continue
         if report=$("$release" --scenario "$bug") || [[ $report != *"$(sed -n 's/^# fails with: //p' "$bug")"* ]]; then
