@@ -187,12 +187,11 @@ extension Hosting {
         show(place, &hub)
     }
 
-    /// After a long pause for a move, keeps the child here for as long again. Otherwise repeated moves could starve its
-    /// callers.
+    /// After a long pause for a move, keeps the child here for a while. Otherwise repeated moves could starve its callers.
     private mutating func serveFirst(_ place: UInt32, since began: Instant, _ hub: inout HubContext) {
         let pause = min(began.duration(to: hub.now), Limits.pauseLimit)
         guard pause >= Limits.longPause else { return }
-        let until = hub.now.advanced(by: pause)
+        let until = hub.now.advanced(by: pause * Limits.servingPerPause)
         children.change(place) { $0.staysUntil = until }
         wake(place, at: until, &hub)
     }

@@ -217,8 +217,9 @@ package enum Limits {
     package static let handoverTime: Duration = .seconds(10)
     /// The longest pause from the last turn on the source to the first on the target. Large states get more time.
     package static let pauseLimit: Duration = .seconds(1)
-    /// After a pause of at least this length, a process serves for an equal time before it moves again.
+    /// After a pause of at least this length, a process serves so many times as long before it moves again.
     package static let longPause: Duration = .milliseconds(100)
+    package static let servingPerPause = 4
     /// The assumed transfer rate, used to extend `pauseLimit` for large states.
     package static let stateBytesPerSecond = 4 << 20
     /// The largest handover state.

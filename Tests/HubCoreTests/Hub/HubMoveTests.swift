@@ -338,7 +338,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a process that is moved repeatedly serves between moves for as long as its callers waited")
+    @Test("a process that is moved repeatedly serves between moves for longer than its callers waited")
     func sentOn() {
         let cluster = cluster(3)
         cluster.weather.delay = 60_000_000...60_000_000
