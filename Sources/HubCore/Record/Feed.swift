@@ -97,6 +97,8 @@ package struct Feed: Sendable {
     private var rereadAt: Instant?
     /// Set once the process is known to be stopped: until when its last events are waited for.
     private var stoppedUntil: Instant?
+    /// The slices that have come since then.
+    private var lateSlices: [EventSlice] = []
     package private(set) var hasEnded = false
     /// Whether this side of the cluster may not run the process, so that its log may have gone on elsewhere.
     package var isCutOff = false
@@ -321,18 +323,30 @@ extension Feed {
 
     package mutating func heard(_ slice: EventSlice, from node: NodeName, at now: Instant) {
         guard !hasEnded else { return }
-        // A member may still have the last events of an earlier process of the id.
-        if stoppedUntil != nil, let end = lacked?.cursor ?? log?.end, case let place = slice.log.place(of: end),
-            place == .elsewhere || (place == .after && slice.isLast)
-        {
-            return
-        }
-        if node == host || stoppedUntil != nil {
+        if stoppedUntil != nil { return heardAfterStop(slice, at: now) }
+        if node == host {
             isLogStored = false
             return take(slice, at: now)
         }
         // A former host still knows best where the readers that asked it begin.
         if let answer = slice.answer { place(by: .init(to: answer.request, now: answer.now, began: answer.now)) }
+    }
+
+    /// Earlier and later processes of the id may answer too. So only those slices count that lead up to a last one, and
+    /// that have the readers' history.
+    private mutating func heardAfterStop(_ last: EventSlice, at now: Instant) {
+        guard last.isLast else { return lateSlices.append(last) }
+        var run = [last]
+        for slice in lateSlices.reversed() where !run[0].isFirst && slice.log.end == run[0].log.start {
+            run.insert(slice, at: 0)
+        }
+        if let end = lacked?.cursor ?? log?.end,
+            last.log.place(of: end) == .after || run.contains(where: { $0.log.place(of: end) == .elsewhere })
+        {
+            return
+        }
+        lateSlices = []
+        for slice in run { take(slice, at: now) }
     }
 
     /// - Parameter stored: empty if the process does not exist.

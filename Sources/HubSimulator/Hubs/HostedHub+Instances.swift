@@ -50,7 +50,8 @@ extension HostedHub {
     func make(_ order: StartOrder) {
         let id = order.instance
         if !order.isHidden { world.epochs.ordered(id, on: self) }
-        world.desiredEntries.ordered(id, on: self)
+        // The instance that saves another stop runs none of the process's code.
+        if !order.finishesStop { world.desiredEntries.ordered(id, on: self) }
         if speculates || world.isRecommended { checkAlone(order) }
         if order.cause == .failover { checkAfresh(id.child) }
         if order.cause == .start, !hasCopies { world.lookForDivision(startOf: id.child, on: self) }

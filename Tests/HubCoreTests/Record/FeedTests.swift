@@ -134,6 +134,23 @@ struct FeedTests {
         #expect(feed.isStopped == (second == 5))
     }
 
+    @Test("after a stop, readers get the last events of their process, and none of the next one")
+    func nextProcess() {
+        var feed = Feed(id: 1, .store)
+        let reader = feed.addReader(after: .start, at: .zero)
+        feed.signalled(.stopped(on: "b"), at: .zero)
+        let own = log(from: 5, count: 2)
+        for (place, part) in [own.slice(0..<1), log(from: 9, count: 1), own.slice(1..<2)].enumerated() {
+            #expect(feed.read(reader, at: .zero) == .waits)
+            var slice = EventSlice(feed: 1, part, EventRetention())
+            slice.isFirst = place < 2
+            slice.isLast = place == 2
+            feed.heard(slice, from: "b", at: .zero)
+        }
+        #expect(feed.read(reader, at: .zero) == .events(own))
+        #expect(feed.read(reader, at: .zero) == .ended)
+    }
+
     @Test("directories that lack the last events take none away")
     func olderDirectory() {
         var feed = feedWithReader(isStoreShared: false)
