@@ -33,18 +33,20 @@ extension CallDriver {
     /// Gives an instance its leases, unless it has them.
     ///
     /// - Parameters:
-    ///   - users: those of its list.
+    ///   - list: as it is in the record.
     ///   - report: passed by the turn that will bring the list up to date.
-    /// - Returns: the users who have a lease.
+    /// - Returns: the list as it should be.
     @discardableResult
-    func lease(to users: [String], at instance: Instance, hearing report: PresenceReport? = nil) -> Set<String> {
-        guard let cell = instance.info.entity?.presence else { return [] }
-        let (leased, isFirst) = cell.state.withLock { state in
+    func lease(to list: PresenceList, at instance: Instance, hearing report: PresenceReport? = nil) -> PresenceList {
+        guard let cell = instance.info.entity?.presence else { return PresenceList() }
+        let (leased, isFirst) = cell.state.withLock { state -> (PresenceList, Bool) in
             let isFirst = state.leases == nil
-            var leases = state.leases.take() ?? Leases(inheriting: users)
+            var leases = state.leases.take() ?? Leases(inheriting: list.users, unheard: Set(list.unheard ?? []))
             if let report { leases.heard(report) }
-            let leased = leases.users
-            if report != nil { state.owesTurn = leased != Set(users) }
+            var leased = list
+            if case let users = leases.users, users != Set(list.users) { leased.users = users.sorted() }
+            leased.unheard = leases.unheard
+            if report != nil { state.owesTurn = leased != list }
             state.leases = leases
             return (leased, isFirst)
         }
@@ -62,7 +64,9 @@ extension CallDriver {
             defer { lastTurns = turns }
             if isSuspended || (isInTurn && turns == lastTurns) { continue }
             let owesTurn = cell.state.withLock { state -> Bool? in
-                if state.leases?.secondPassed() == true { state.owesTurn = true }
+                let unheard = state.leases?.unheard
+                let hasLeft = state.leases?.secondPassed() == true
+                if hasLeft || state.leases?.unheard != unheard { state.owesTurn = true }
                 if state.leases?.isEmpty == true, !state.owesTurn { state.leases = nil }
                 return state.leases == nil ? nil : state.owesTurn
             }

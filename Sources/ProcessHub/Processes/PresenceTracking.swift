@@ -39,13 +39,15 @@ extension PresenceTracking {
         guard let info = id.info, let instance = info.instance else { return }
         let calls = actorSystem.calls
         let old = calls.presenceList(of: info) ?? PresenceList(since: calls.wall)
-        let users = calls.lease(to: old.users, at: instance, hearing: report)
+        let new = calls.lease(to: old, at: instance, hearing: report)
+        if new == old { return }
+        let users = Set(new.users)
         let (joined, left) = (users.subtracting(old.users).sorted(), old.users.filter { !users.contains($0) })
-        if joined.isEmpty, left.isEmpty { return }
-        let timer = try KeptTimer(PresenceList(users: users.sorted(), since: old.since), with: calls.codec)
+        let timer = try KeptTimer(new, with: calls.codec)
         try changeAgenda { agenda throws(HubError) in
             if users.isEmpty { agenda.cancel(timer: timer.name) } else { try agenda.schedule(timer) }
         }
+        if joined.isEmpty, left.isEmpty { return }
         await presenceChanged(joined: joined, left: left)
     }
 }

@@ -131,7 +131,7 @@ extension Records: RecordKeeper {
 
     func opened(_ record: ProcessRecord, of instance: Instance) {
         if instance.kind.tracksPresence, let list = calls.presenceList(of: instance.info) {
-            calls.lease(to: list.users, at: instance)
+            calls.lease(to: list, at: instance)
         }
         guard instance.kind.record.events != nil, !instance.owner.hub.isOfCopies,
             calls.table.instance(instance.id).map({ $0.epoch <= instance.epoch }) ?? true

@@ -30,11 +30,13 @@ package struct PresenceReport: Codable, Sendable {
 }
 
 /// The users that an entity has been told of. It names no gateway, so a reconnection does not change it.
-struct PresenceList: Codable, Sendable {
+struct PresenceList: Codable, Equatable, Sendable {
     /// Sorted.
     var users: [String] = []
     /// When the first of them came, in nanoseconds since 1970.
     var since: Int64 = 0
+    /// See ``Leases/unheard``. Without it, each move would give them their whole lease again.
+    var unheard: [String]?
 }
 
 /// Decides who is present at an entity: whoever has a lease from some gateway. Leases are never saved.
@@ -42,10 +44,22 @@ struct Leases: Sendable {
     /// For each user and gateway, the second in which the lease ends. Those without a gateway are inherited.
     private var ends: [String: [UInt64?: Int]] = [:]
     private var now = 0
+    /// The second in which a gateway has last named each user.
+    private var named: [String: Int] = [:]
 
     /// A new instance does not know where its users are, so it gives all gateways time to report.
-    init(inheriting users: [String]) {
-        for user in users { ends[user] = [nil: PresenceLimits.silentSeconds] }
+    init(inheriting users: [String], unheard: Set<String> = []) {
+        for user in users {
+            let last = unheard.contains(user) ? -PresenceLimits.roundSeconds : 0
+            named[user] = last
+            ends[user] = [nil: last + PresenceLimits.silentSeconds]
+        }
+    }
+
+    /// The users whom no gateway has named for a whole round, sorted; `nil` if there are none.
+    var unheard: [String]? {
+        let users = named.filter { now - $0.value >= PresenceLimits.roundSeconds }.keys
+        return users.isEmpty ? nil : users.sorted()
     }
 
     var users: Set<String> { Set(ends.keys) }
@@ -62,6 +76,7 @@ struct Leases: Sendable {
 
     private mutating func grant(_ user: String, _ seconds: Int, by gateway: UInt64) {
         ends[user, default: [:]][gateway] = now + seconds
+        named[user] = now
         if let inherited = ends[user]?[nil] { ends[user]?[nil] = min(inherited, now + PresenceLimits.roundSeconds) }
     }
 
@@ -72,6 +87,7 @@ struct Leases: Sendable {
         for (user, leases) in ends where leases.values.contains(where: { $0 <= now }) {
             let rest = leases.filter { $0.value > now }
             ends[user] = rest.isEmpty ? nil : rest
+            if rest.isEmpty { named[user] = nil }
         }
         return ends.count < count
     }

@@ -42,6 +42,17 @@ struct LeasesTests {
         #expect(leaves(inheriting: ["ada", "bob", "eve"], reports) == ["bob": 9, "eve": 18, "ada": 19])
     }
 
+    @Test("a move does not give a whole lease again to a user who has been silent for a round")
+    func moved() {
+        var first = Leases(inheriting: ["ada", "bob"])
+        for _ in 0..<8 { _ = first.secondPassed() }
+        first.heard(PresenceReport(gateway: 1, following: ["ada"]))
+        #expect(first.unheard == ["bob"])
+        var second = Leases(inheriting: ["ada", "bob"], unheard: ["bob"])
+        let ends = (1...20).filter { _ in second.secondPassed() }
+        #expect(ends == [10, 18])
+    }
+
     @Test("a full room keeps its users, and admits no other")
     func full() {
         var leases = Leases(inheriting: (0..<PresenceLimits.users).map(String.init))
