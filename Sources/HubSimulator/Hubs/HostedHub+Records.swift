@@ -66,7 +66,7 @@ extension HostedHub {
         if world.plan.conditions.hubs.hasActivities {
             (settings.activities, settings.kind) = (ActivityLedger.terms, child.kind)
         }
-        var agenda = Agenda(origin: Stamp(time: epoch.stamp.time, incarnation: node.incarnation), settings)
+        var agenda = Agenda(origin: epoch.stamp, settings)
         if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
         let isJournaled = !world.isRecommended || (!child.id.isSystem && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)
         let least = world.isRecommended ? Limits.leastJournalBytes : 12 << 10
