@@ -26,7 +26,7 @@
 
         private func promote(_ standby: PostgresServer) async throws {
             try await standby.start()
-            try await standby.execute("select pg_promote(true, 600)")
+            try await standby.promote()
         }
 
         @Test("a statement to a silent server moves to its successor", .live)

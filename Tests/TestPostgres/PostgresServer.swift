@@ -73,6 +73,9 @@ public final class PostgresServer: Sendable {
         }
     }
 
+    /// Makes a running standby a primary. A query that waited for that could be cancelled by the replay.
+    public func promote() async throws { try await run("pg_ctl", "promote", "-D", "data", "-w", "-t", "600") }
+
     deinit { end() }
 
     public func address(of database: String = "postgres", user: String = "hub", port: Int? = nil) -> String {

@@ -104,7 +104,7 @@ struct AnyInstantTests {
                 try await eventually {
                     try await standby.execute("select pg_last_wal_replay_lsn() >= '\(position)'") == "t"
                 }
-                try await standby.execute("select pg_promote()")
+                try await standby.promote()
                 load.cancel()
                 _ = await load.result
 
