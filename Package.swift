@@ -163,7 +163,7 @@ let package = Package(
             dependencies: ["ProcessHub", .product(name: "ArgumentParser", package: "swift-argument-parser")],
             swiftSettings: settings),
         .target(
-            name: "phubDemo",
+            name: "DemoCommands",
             dependencies: [
                 "ProcessHub", "DemoProcesses", "phubSupport",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -173,7 +173,9 @@ let package = Package(
         // The first thing that a newcomer builds: whatever it depends on adds to that wait.
         .executableTarget(
             name: "phub-demo",
-            dependencies: ["HubCore", "phubDemo", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+            dependencies: [
+                "HubCore", "DemoCommands", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            ],
             swiftSettings: settings),
         // Apps compile this alone.
         .target(name: "HubClient", swiftSettings: settings),
@@ -228,7 +230,7 @@ let package = Package(
         .executableTarget(
             name: "phub",
             dependencies: [
-                "ProcessHub", "HubAdmin", "HubCommand", "HubPostgres", "DemoProcesses", "phubDemo", "phubSupport",
+                "ProcessHub", "HubAdmin", "HubCommand", "HubPostgres", "DemoProcesses", "DemoCommands", "phubSupport",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client", condition: admin),
                 .product(name: "Logging", package: "swift-log"),
@@ -362,7 +364,7 @@ let package = Package(
             name: "IntegrationTests",
             dependencies: [
                 "phub", "body-program", "handoff-program", "Handoff", "ProcessHub", "HubAdmin", "HubCommand",
-                "HubMetrics", "HubTesting", "DemoProcesses", "phub-demo", "phubDemo", "phubSupport", "trap-program",
+                "HubMetrics", "HubTesting", "DemoProcesses", "phub-demo", "DemoCommands", "phubSupport", "trap-program",
                 "TestPostgres", "TestSupport",
                 .product(name: "Instrumentation", package: "swift-distributed-tracing"),
                 .product(name: "Tracing", package: "swift-distributed-tracing"),

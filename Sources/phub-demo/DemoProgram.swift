@@ -2,7 +2,7 @@
 
 internal import ArgumentParser
 internal import HubCore
-internal import phubDemo
+internal import DemoCommands
 
 /// `phub demo` as a program of its own, which builds without the packages for HTTP and certificates.
 @main

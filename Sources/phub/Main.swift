@@ -3,7 +3,7 @@
 internal import ArgumentParser
 internal import HubCommand
 internal import ProcessHub
-internal import phubDemo
+internal import DemoCommands
 internal import phubSupport
 
 @main

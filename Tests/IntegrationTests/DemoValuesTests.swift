@@ -6,7 +6,7 @@ import ProcessHub
 import Testing
 import phubSupport
 
-@testable import phubDemo
+@testable import DemoCommands
 
 @Suite("Histogram")
 struct HistogramTests {

@@ -9,7 +9,7 @@ import Testing
 import phubSupport
 
 @testable import phub
-@testable import phubDemo
+@testable import DemoCommands
 
 /// What callers learn when the operating-system process of their peer dies, or stands still.
 @Suite("The peer of a thousand calls", .serialized, .live)

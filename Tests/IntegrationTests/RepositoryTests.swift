@@ -110,13 +110,13 @@ struct RepositoryTests {
             ("DemoProcesses", ["ProcessHub", "Distributed", "Foundation"]),
             ("phubSupport", ["ProcessHub", "ArgumentParser", "Foundation", "Synchronization"]),
             (
-                "phubDemo",
+                "DemoCommands",
                 [
                     "ProcessHub", "DemoProcesses", "phubSupport", "ArgumentParser", "Distributed", "Foundation",
                     "Logging", "Synchronization",
                 ]
             ),
-            ("phub-demo", ["HubCore", "phubDemo", "ArgumentParser"]),
+            ("phub-demo", ["HubCore", "DemoCommands", "ArgumentParser"]),
             (
                 "Handoff",
                 ["ProcessHub", "Distributed", "Foundation", "Logging", "ServiceLifecycle", "Synchronization"]
