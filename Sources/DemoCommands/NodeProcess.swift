@@ -20,7 +20,22 @@ final class NodeProcess: Sendable {
             [
                 "demo-node", "--name", name, "--cluster", "demo-\(getpid())", "--processes", "\(plan.ids.count)",
                 "--clients", "\(plan.clients)", "--tally", path,
-            ] + (seed.map { ["--seed", $0] } ?? []))
+            ] + (seed.map { ["--seed", $0] } ?? []),
+            errors: name == DemoPlan.trapping ? Self.errorsWithoutStack() : nil)
+    }
+
+    /// Passes a node's errors on, but not the stack that Swift prints for a trap: a planned one is no failure.
+    private static func errorsWithoutStack() -> Pipe {
+        let pipe = Pipe()
+        let lines = IncomingLines(pipe.fileHandleForReading).lines
+        Task {
+            for await line in lines {
+                let isFrame = line.first?.isNumber == true && line.contains(" 0x")
+                if isFrame || line == "Current stack trace:" { continue }
+                try? FileHandle.standardError.write(contentsOf: Data("\(line)\n".utf8))
+            }
+        }
+        return pipe
     }
 
     func tell(_ fact: DemoFact) throws { try program.tell(fact) }

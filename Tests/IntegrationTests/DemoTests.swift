@@ -28,6 +28,8 @@ struct DemoTests {
         #expect(text.contains(#/processes on a \d+\nnode d has ended/#) == isLinux, "\(text)")
         #if DEBUG
             #expect(text.hasPrefix("This is a debug build") && text.contains("swift run -c release phub-demo"))
+            let errors = demo.process.errors
+            #expect(errors.contains("Fatal error: Division by zero") == isLinux && !errors.contains(" 0x"), "\(errors)")
         #endif
         #expect(try await demo.nodesAreGone(4))
     }

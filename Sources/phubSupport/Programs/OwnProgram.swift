@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Foundation
+package import Foundation
 internal import Synchronization
 
 /// A child process of this same executable. It reads JSON lines from standard input, reports on standard output, and
@@ -15,13 +15,15 @@ package final class OwnProgram: Sendable {
         package init(description: String) { self.description = description }
     }
 
-    package init(_ arguments: [String]) throws {
+    /// With `errors`, its standard error goes there and not to this program's.
+    package init(_ arguments: [String], errors: Pipe? = nil) throws {
         let (input, output) = (Pipe(), Pipe())
         process = Process()
         process.executableURL = try Self.url()
         process.arguments = arguments
         process.standardInput = input
         process.standardOutput = output
+        if let errors { process.standardError = errors }
         try process.run()
         self.input = input.fileHandleForWriting
         lines = IncomingLines(output.fileHandleForReading).lines
