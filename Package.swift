@@ -257,7 +257,7 @@ let package = Package(
         .target(
             name: "TestPostgres", dependencies: ["TestEtcd", "TestTools"], path: "Tests/TestPostgres",
             swiftSettings: settings),
-        // Programs that tests and the scripts in dev/ run.
+        // Programs that the tests run.
         .executableTarget(
             name: "body-program",
             dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/Programs/Body",
@@ -276,20 +276,6 @@ let package = Package(
             name: "trap-program",
             dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/Programs/Trap",
             swiftSettings: settings),
-        .executableTarget(
-            name: "etcd-program",
-            dependencies: [
-                "HubEtcd", "HubPostgres", "ProcessHub", "TestEtcd", "TestPostgres", "TestTools",
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            path: "Tests/Programs/Etcd", swiftSettings: settings),
-        .executableTarget(
-            name: "shop-program",
-            dependencies: [
-                "HubPostgres", "ProcessHub", "TestPostgres", "TestTools",
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            path: "Tests/Programs/Shop", swiftSettings: settings),
         .executableTarget(
             name: "store-program", dependencies: ["HubStores", "HubCore", "ProcessHub"], path: "Tests/Programs/Store",
             swiftSettings: settings),

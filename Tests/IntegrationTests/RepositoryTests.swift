@@ -267,7 +267,7 @@ enum Repository {
         let lines: [String]
     }
 
-    static let folders = ["Sources", "Tests", "Benchmarks", "Fuzz", "Examples", "Plugins"]
+    static let folders = ["Sources", "Tests", "Benchmarks", "Fuzz", "Examples", "Plugins", "dev/programs"]
 
     private static let root = URL(filePath: #filePath)
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()

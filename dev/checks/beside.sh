@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Checks that the sibling packages still work with the library. Makes debug builds of the benchmarks, the examples
-# (which it runs) and the fuzz targets (which need their sanitizer to link). Then runs the demo from a release build.
+# Checks that the sibling packages still work with the library. Makes debug builds of the benchmarks, the scripts'
+# programs, the examples (which it runs) and the fuzz targets (which need their sanitizer to link). Then runs the demo
+# from a release build.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 swift build --package-path Benchmarks -Xswiftc -warnings-as-errors
+swift build --package-path dev/programs --traits Postgres -Xswiftc -warnings-as-errors
 dev/checks/examples.sh -Xswiftc -warnings-as-errors
 swift build --package-path Fuzz --sanitize fuzzer -Xswiftc -sanitize=fuzzer
 swift build -c release --product phub

@@ -13,8 +13,8 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 if [ -z "${PROGRAM:-}" ]; then
-    swift build -c release --traits Postgres --product shop-program >&2
-    PROGRAM=$(swift build -c release --traits Postgres --show-bin-path)/shop-program
+    swift build --package-path dev/programs -c release --traits Postgres --product shop-program >&2
+    PROGRAM=$(swift build --package-path dev/programs -c release --traits Postgres --show-bin-path)/shop-program
 fi
 status=0
 "$PROGRAM" postgres "${1:-60}" "${2:-20}" &

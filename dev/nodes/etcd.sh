@@ -18,7 +18,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-options=(-c release)
+options=(--package-path dev/programs -c release)
 if [ "${ENGINE:-}" = postgres ] || [[ "${1:-}" =~ ^(rate|wakes)$ ]]; then options+=(--traits Postgres); fi
 swift build "${options[@]}" --product etcd-program >&2
 program=$(swift build "${options[@]}" --show-bin-path)/etcd-program
