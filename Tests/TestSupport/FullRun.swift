@@ -2,7 +2,7 @@
 
 internal import Foundation
 
-/// What `dev/check.sh` and CI run beyond a plain `swift test`, which is to take five minutes on two cores.
+/// What `dev/before-push.sh` and CI run beyond a plain `swift test`, which is to take five minutes on two cores.
 ///
 /// `PHUB_FULL=1` asks for it. A slow test says `.needs(.fullRun)`, and is listed as skipped otherwise.
 public enum FullRun {

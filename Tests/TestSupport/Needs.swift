@@ -24,7 +24,7 @@ public struct Need: Sendable {
     public static let openSSL = Need(advice: "install openssl 3") {
         (try? await RunningProgram.output(of: ["openssl", "version"]))?.hasPrefix("OpenSSL 3") == true
     }
-    public static let fullRun = Need(isMet: FullRun.isOn, advice: "set PHUB_FULL=1, as dev/check.sh does")
+    public static let fullRun = Need(isMet: FullRun.isOn, advice: "set PHUB_FULL=1, as dev/before-push.sh does")
     public static let postgresTrait = Need(isMet: hasPostgres, advice: "install libpq-dev and pass --traits Postgres")
     public static let sqliteTrait = Need(isMet: hasSQLite, advice: "install libsqlite3-dev and pass --traits SQLite")
 

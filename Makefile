@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: Apache-2.0
+# The same as `swift run phub-demo` and `swift test`, with a shorter first build.
+# OPTIONS go to SwiftPM, as in: make test OPTIONS='--traits Postgres'
+
+.PHONY: demo test
+.NOTPARALLEL:
+
+demo:
+	dev/build.sh --product phub-demo $(OPTIONS)
+	swift run --skip-build $(OPTIONS) phub-demo
+
+test:
+	dev/build.sh --build-tests $(OPTIONS)
+	swift test --skip-build $(OPTIONS)

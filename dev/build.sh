@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# `swift build` with the options that make a first build short: whole modules, and no debug information. A changed file
+# compiles its whole module again, so use plain `swift build` while you edit. Arguments go to `swift build`.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+options=(-debug-info-format none)
+for flag in -wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo -index-ignore-system-modules; do
+    options+=(-Xswiftc "$flag")
+done
+
+# The two copies of BoringSSL have over 500 files, and each would spend most of its time reading these headers.
+if [ "$(uname)" = Linux ]; then
+    headers=$PWD/.build/headers
+    mkdir -p "$headers"
+    [ -e "$headers/all.h" ] ||
+        printf '#include <%s>\n' algorithm array atomic functional iterator limits memory optional string_view utility \
+            variant > "$headers/all.h"
+    clang=${CC:-$(swift -print-target-info | sed -n 's/^ *"runtimeResourcePath": "\(.*\)".*/\1/p')/../../bin/clang}
+    "$clang" -x c++-header -std=c++17 -fblocks -fPIC -fpch-instantiate-templates "$headers/all.h" -o "$headers/all.pch" &&
+        options+=(-Xcxx -include-pch -Xcxx "$headers/all.pch")
+fi
+
+# SwiftPM passes the traits to the compiler in the order of a set, and compiles our modules again if that changes.
+SWIFT_DETERMINISTIC_HASHING=1 swift build "${options[@]}" "$@" 2>&1 |
+    grep --line-buffered -v '^remark: Incremental compilation has been disabled'
