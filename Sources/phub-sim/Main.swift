@@ -46,7 +46,7 @@ struct SimulateCommand: ParsableCommand {
     var withoutHubs = false
     @Flag(help: "Relay hub changes through a few members; the fan-out is chosen per seed.")
     var gossip = false
-    @Option(help: "After a campaign, print this many of the marks that the fewest seeds reached.")
+    @Option(help: "After a campaign, print this many of the coverage points that the fewest seeds reached.")
     var rarest = 0
     @Flag(help: "Print what membership sends in a quiet cluster of 50, 200 and 1000 nodes.")
     var traffic = false
@@ -125,19 +125,19 @@ struct SimulateCommand: ParsableCommand {
             print("interrupted after \(campaign.seeds) of \(seeds) seeds; continue with \(rest)")
             throw ExitCode(128 + signal)
         }
-        if campaign.seeds == seeds { report.printMarks(rarest: rarest) }
+        if campaign.seeds == seeds { report.printCoverage(rarest: rarest) }
         if runner.failures > 0 { throw ExitCode.failure }
         // Full coverage needs many seeds and no profile.
         let covered: [Profile?] = [nil, .forks, .records, .stops, .entities, .recommended, .overload, .transactions]
         guard !withoutHubs, seeds >= 500, covered.contains(profile) else { return }
-        let missing = campaign.marks.missing.filter {
-            Mark.stateCases.contains($0) == (profile == .forks)
-                && Mark.recordCases.contains($0) == (profile == .records)
-                && Mark.stopCases.contains($0) == (profile == .stops)
-                && Mark.entityCases.contains($0) == (profile == .entities)
-                && Mark.recommendedCases.contains($0) == (profile == .recommended)
-                && Mark.overloadCases.contains($0) == (profile == .overload)
-                && Mark.transactionCases.contains($0) == (profile == .transactions)
+        let missing = campaign.coverage.missing.filter {
+            CoveragePoint.stateCases.contains($0) == (profile == .forks)
+                && CoveragePoint.recordCases.contains($0) == (profile == .records)
+                && CoveragePoint.stopCases.contains($0) == (profile == .stops)
+                && CoveragePoint.entityCases.contains($0) == (profile == .entities)
+                && CoveragePoint.recommendedCases.contains($0) == (profile == .recommended)
+                && CoveragePoint.overloadCases.contains($0) == (profile == .overload)
+                && CoveragePoint.transactionCases.contains($0) == (profile == .transactions)
         }
         if !missing.isEmpty { throw ExitCode.failure }
     }

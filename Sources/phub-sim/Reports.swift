@@ -31,11 +31,13 @@ struct CampaignReport {
         if let delays = campaign.delays { Swift.print(delays) }
     }
 
-    func printMarks(rarest: Int) {
-        let missing = campaign.marks.missing
-        Swift.print("\(Mark.allCases.count - missing.count) of \(Mark.allCases.count) marks reached")
+    func printCoverage(rarest: Int) {
+        let missing = campaign.coverage.missing
+        Swift.print(
+            "\(CoveragePoint.allCases.count - missing.count) of \(CoveragePoint.allCases.count) coverage points reached"
+        )
         if !missing.isEmpty { Swift.print("never: " + missing.map(\.description).joined(separator: ", ")) }
-        for (mark, seeds) in campaign.reach.rarest(rarest) { Swift.print("| \(mark) | \(seeds) |") }
+        for (point, seeds) in campaign.reach.rarest(rarest) { Swift.print("| \(point) | \(seeds) |") }
     }
 }
 

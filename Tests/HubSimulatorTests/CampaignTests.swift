@@ -40,7 +40,7 @@ struct CampaignTests {
             let result = campaign.run(seed)
             #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
             calls += result.calls
-            moves += result.marks[.hubNote(.childMoved)]
+            moves += result.coverage[.hubNote(.childMoved)]
             await Task.yield()
         }
         #expect(calls > 100)
@@ -94,7 +94,7 @@ struct CampaignTests {
             plan.faults = [Planned(.seconds(6) + .milliseconds(Int64(37 * seed)), .twin(of: Int(seed) % plan.nodes))]
             let result = Simulation.run(plan)
             #expect(result.violation == nil, "seed \(seed): \(result.violation?.description ?? "")")
-            judged += result.marks[.check(.oneOfTwins)]
+            judged += result.coverage[.check(.oneOfTwins)]
             await Task.yield()
         }
         #expect(judged * 3 >= seeds.count * 2, "most conditions are mild enough to be judged within the time of a twin")

@@ -11,9 +11,9 @@ package struct Campaign: Sendable {
     package var hasHubs = true
     /// Whether hubs use gossip, with a fanout drawn from the seed.
     package var hasGossip = false
-    package private(set) var marks = MarkCounts()
-    /// How many seeds reached each mark.
-    package private(set) var reach = MarkCounts()
+    package private(set) var coverage = Coverage()
+    /// How many seeds reached each point.
+    package private(set) var reach = Coverage()
     package private(set) var coreEvents: UInt64 = 0
     package private(set) var calls: UInt64 = 0
     package private(set) var operations: UInt64 = 0
@@ -72,8 +72,8 @@ package struct Campaign: Sendable {
     }
 
     package mutating func add(_ result: RunResult) {
-        marks.add(result.marks)
-        reach.addOnce(result.marks)
+        coverage.add(result.coverage)
+        reach.addOnce(result.coverage)
         coreEvents += result.coreEvents
         calls += result.calls
         operations += result.operations

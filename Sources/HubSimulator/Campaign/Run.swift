@@ -10,7 +10,7 @@ package struct RunResult: Sendable {
     package var calls: UInt64
     package var operations: UInt64
     package var simulated: Time
-    package var marks: MarkCounts
+    package var coverage: Coverage
     /// `nil` in a world without time limits.
     package var delays: Delays?
 
@@ -43,11 +43,11 @@ package enum Simulation {
             world.offer(.resident(.hubOrder(.step(step))), to: world.nodes[step.seat])
         }
         world.run()
-        world.marks.add(world.judge.marks)
-        if let hubs = world.hubs { world.marks.add(hubs.marks) }
+        world.coverage.add(world.judge.coverage)
+        if let hubs = world.hubs { world.coverage.add(hubs.coverage) }
         return RunResult(
             plan: plan, violation: world.violation, traceHash: world.traceHash, coreEvents: world.coreEvents,
-            calls: world.callsEnded, operations: world.operationsEnded, simulated: world.now, marks: world.marks,
+            calls: world.callsEnded, operations: world.operationsEnded, simulated: world.now, coverage: world.coverage,
             delays: world.hubs?.liveness?.delays)
     }
 }

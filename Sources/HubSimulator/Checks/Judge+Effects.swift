@@ -136,7 +136,7 @@ extension Judge {
             let isKnown = next < old.count && old[next].member.incarnation == entry.member.incarnation
             if isKnown, old[next].state == entry.state { continue }
             check(entry, node, at: now)
-            if isKnown, let step = StateStep(old[next].state, entry.state) { marks.reach(.state(step)) }
+            if isKnown, let step = StateStep(old[next].state, entry.state) { coverage.reach(.state(step)) }
         }
         witnesses[seat].roster = roster
         refreshLeavings(seat, at: now)
@@ -159,7 +159,7 @@ extension Judge {
         guard standing != old else { return }
         witnesses[seat].standing = standing
         if let step = StandingStep(old, standing) {
-            marks.reach(.standing(step))
+            coverage.reach(.standing(step))
         } else {
             fail(.standing, seat, "\(standing.word) after \(old.word)", at: now)
         }

@@ -26,7 +26,7 @@ final class Judge {
     @exclusivity(unchecked) private var blockedPair: [Int] = []
     @exclusivity(unchecked) private var blockedUntil: Time = -.seconds(100)
     @exclusivity(unchecked) var falseDeaths = 0
-    @exclusivity(unchecked) var marks = MarkCounts()
+    @exclusivity(unchecked) var coverage = Coverage()
     @exclusivity(unchecked) private(set) var duties: [Duty] = []
 
     /// A condition that must hold by a deadline, unless another fault comes first.

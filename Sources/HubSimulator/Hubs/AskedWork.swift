@@ -218,7 +218,7 @@ extension HostedHub {
         }
         let registries = world.registries(of: id)
         for answer in answers {
-            if let kind = answer.outcome.kind { world.marks.reach(.outcome(kind)) }
+            if let kind = answer.outcome.kind { world.coverage.reach(.outcome(kind)) }
             work.answers[answer.child, default: 0] += 1
             work.answered += 1
             work.hasFailed = work.hasFailed || answer.outcome.isFailure

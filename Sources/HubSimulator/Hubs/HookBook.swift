@@ -13,7 +13,7 @@ struct HookBook {
     mutating func note(_ note: HubNote, _ hub: HostedHub) {
         switch note {
         case .activated(let instance, let activation, let cause):
-            hub.world.marks.reach(.cause(cause))
+            hub.world.coverage.reach(.cause(cause))
             guard reported.insert(instance).inserted else {
                 return hub.complain(.hooks, "\(instance.child) under \(instance.epoch) is activated twice (S13)")
             }

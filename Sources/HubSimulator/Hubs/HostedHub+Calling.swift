@@ -141,7 +141,7 @@ extension HostedHub {
             calledAt: call.missedAt ?? now)
         calls[key]?.missedAt = missed.calledAt
         if let known = wakes?.routing(for: missed, routingFacts) { return known }
-        if recentRoute(of: call.child) != nil { world.marks.reach(.record(.staleRoute)) }
+        if recentRoute(of: call.child) != nil { world.coverage.reach(.record(.staleRoute)) }
         switch askToWake(call.child, mayStart: call.mayStart, calledAt: missed.calledAt, demand: call.demand) {
         case .wakes, .waits: return .noHost
         case .unknown:
@@ -216,9 +216,9 @@ extension HostedHub {
         if let sequence = call.opened { openRequests.close(sequence) }
         for (stream, sending) in sendings where sending.key == key { sendings[stream] = nil }
         switch end {
-        case .answered: world.marks.reach(.call(.answered))
-        case .failed(.notExecuted): world.marks.reach(.call(.notExecuted))
-        case .failed(.unknown): world.marks.reach(.call(.unknown))
+        case .answered: world.coverage.reach(.call(.answered))
+        case .failed(.notExecuted): world.coverage.reach(.call(.notExecuted))
+        case .failed(.unknown): world.coverage.reach(.call(.unknown))
         default: break
         }
         if isLate(call) { complain(.endless, "call \(call.number) to \(call.child) ended a second late (L4)") }
@@ -268,7 +268,7 @@ extension HostedHub {
 extension HostedHub {
     private func transmit(_ key: UInt64, to node: NodeName, _ mode: CallMode, _ number: UInt32) -> CallAction {
         guard let call = calls[key], let request = call.machine?.request else { return .none }
-        if case .again = mode { world.marks.reach(.call(.sentAgain)) }
+        if case .again = mode { world.coverage.reach(.call(.sentAgain)) }
         world.note(call: call.number, self, "to \(call.child), \(request), goes to \(node): \(mode)")
         let stream = resident.mint()
         for (old, sending) in sendings where sending.key == key { sendings[old] = nil }
@@ -331,7 +331,7 @@ extension HostedHub {
                 isRedirect = true
                 raise(call.child, to: route, isComing: true)
             }
-            world.marks.reach(.call(isRedirect ? .redirected : .refused))
+            world.coverage.reach(.call(isRedirect ? .redirected : .refused))
             if call.machine == nil {
                 if isRedirect || refusal == .notHere { return goOut(sending.key) }
                 return end(sending.key, .failed(.notExecuted))
@@ -394,7 +394,7 @@ extension HostedHub {
         for stream in sendings.keys.sorted() {
             guard let sending = sendings[stream], sending.link == link else { continue }
             sendings[stream] = nil
-            world.marks.reach(.call(.cutOff))
+            world.coverage.reach(.call(.cutOff))
             tell(sending.key) { $0.connectionLost(sending: sending.number, at: now) }
         }
     }

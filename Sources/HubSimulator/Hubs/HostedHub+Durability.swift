@@ -198,7 +198,7 @@ extension HostedHub {
             return post(.made(start), to: number)
         }
         if instances[number]?.order.speculation == .exact {
-            world.marks.reach(.record(.rightSpeculation))
+            world.coverage.reach(.record(.rightSpeculation))
             report(.confirmed(id))
         }
         promoteStandby(for: number)

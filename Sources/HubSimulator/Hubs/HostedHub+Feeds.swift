@@ -107,7 +107,7 @@ extension HostedHub {
             case .waits: return true
             case .fellBehind: return false
             case .ended:
-                world.marks.reach(.record(.endedFeed))
+                world.coverage.reach(.record(.endedFeed))
                 let hasEnded = own.last.map { !world.losesNothing || self.hasEnded($0, of: child) } ?? true
                 if !world.isMortal(child) || !hasEnded { complain(.lost, "a reader of \(child) is told of a stop") }
                 return false
@@ -115,7 +115,7 @@ extension HostedHub {
                 if world.losesNothing, !world.mayFork { complain(.lost, "\(child) has lost the event \(cursor)") }
                 return false
             case .events(let log):
-                world.marks.reach(.record(.event))
+                world.coverage.reach(.record(.event))
                 for event in (0..<log.count).map({ CallBook.state(in: log[$0].bytes) }) {
                     if let last = own.last, world.once.previousEvents[event] != last {
                         complain(.lost, "a reader of \(child) gets event \(event) after \(last)")

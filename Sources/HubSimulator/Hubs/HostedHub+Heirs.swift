@@ -54,7 +54,7 @@ extension HostedHub {
             !child.isSystem, !world.isClosing,
             storeChance.below(child.begins(with: "e") ? (world.isRecommended ? 2 : 5) : 20) == 0
         else { return }
-        world.marks.reach(.record(.ownStop))
+        world.coverage.reach(.record(.ownStop))
         world.note(call: world.calls.step(to: instance.state).call, self, "leaves \(child) asking for its stop")
         world.lives.asksToStop(in: instance.state, world.calls)
         if settings.entities.contains(instance.order.child.kind) { change(agendaOf: number) { $0.saveStopRequest() } }
@@ -73,7 +73,7 @@ extension HostedHub {
             agenda.orphan(isAlone: isStopped)
         }
         if isStopped { keepLastEvents(of: child, record.publisher, agenda, in: number) }
-        if agenda.state.sendCount > 0 { world.marks.reach(.record(.orphan)) }
+        if agenda.state.sendCount > 0 { world.coverage.reach(.record(.orphan)) }
         orphans[number] = SimulatedOrphan(child: child, agenda: agenda)
         wakeAgenda(number, after: 0)
     }
@@ -93,7 +93,7 @@ extension HostedHub {
             guard estate?.verdict(on: send.once, at: hub.wall) != nil else {
                 return hub.report(estate != nil && outcome == .notExecuted ? .unknown("unknown") : lost, for: purpose)
             }
-            hub.world.marks.reach(.record(.recalledSend))
+            hub.world.coverage.reach(.record(.recalledSend))
             hub.world.stops.confirmed.insert(call.number)
             hub.report(done, for: purpose)
         }
@@ -121,7 +121,7 @@ extension HostedHub {
             guard let memory = estate?.memory(withKeys: true, at: hub.wall) else {
                 return hub.finish(turn, of: number, for: caller, as: .refused)
             }
-            if !memory.isEmpty { hub.world.marks.reach(.record(.inheritedMemory)) }
+            if !memory.isEmpty { hub.world.coverage.reach(.record(.inheritedMemory)) }
             hub.change(agendaOf: number) { $0.inherit(memory, at: hub.wall) }
             hub.endTurn(number, turn, caller)
         }
@@ -156,7 +156,7 @@ extension HostedHub {
         for case .send(let send) in debts where !send.receiver.kind.isSystem {
             let owed = CallBook.state(in: send.call.arguments)
             world.note(call: owed, self, "is taken by \(child)")
-            world.marks.reach(.record(child == .deadLetters ? .deadLetter : .inheritedSend))
+            world.coverage.reach(.record(child == .deadLetters ? .deadLetter : .inheritedSend))
             if child == .deadLetters, world.stops.deadLetters[owed] != .notExecuted {
                 world.stops.deadLetters[owed] = send.abandoned
             }
@@ -172,7 +172,7 @@ extension HostedHub {
 
     func review(_ number: UInt64) {
         guard let next = nextReview(of: number) else {
-            world.marks.reach(.record(.heirEnds))
+            world.coverage.reach(.record(.heirEnds))
             return askToStop(number)
         }
         change(agendaOf: number) { $0.scheduleReview(at: next) }

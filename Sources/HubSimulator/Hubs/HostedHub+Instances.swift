@@ -168,7 +168,7 @@ extension HostedHub {
     // MARK: - The slow authority
 
     func asked(_ action: AuthorityAction) {
-        world.marks.reach(.authority(action.kind))
+        world.coverage.reach(.authority(action.kind))
         if claimant != nil { return queue(action) }
         guard case .claim(let claims) = action else { return }
         self.claims += claims.map(\.instance)

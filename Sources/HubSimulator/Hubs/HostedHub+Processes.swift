@@ -41,8 +41,8 @@ extension HostedHub {
 
     func report(_ report: InstanceReport) {
         switch report {
-        case .failed(_, let fault): world.marks.reach(.startFault(fault.kind))
-        case .ended(_, let reason), .stopEnded(_, let reason, _): world.marks.reach(.exit(reason.kind))
+        case .failed(_, let fault): world.coverage.reach(.startFault(fault.kind))
+        case .ended(_, let reason), .stopEnded(_, let reason, _): world.coverage.reach(.exit(reason.kind))
         default: break
         }
         guard case .started(let new) = report, case .instancesStarted(let others) = inbox.last else {
@@ -172,7 +172,7 @@ extension HostedHub {
             post(.stateTaken(id, .failure(.noState("it threw"))), to: number)
         case .takeState:
             guard let state = instances[number]?.snapshot(at: now) else { break }
-            if state.isBlank { world.marks.reach(.record(.blankState)) }
+            if state.isBlank { world.coverage.reach(.record(.blankState)) }
             post(.stateTaken(id, .success(state)), to: number)
         case .takeStoppedState(let leavesKeys):
             post(.stateTaken(id, takeStoppedState(of: number, leavesKeys: leavesKeys)), to: number)

@@ -124,7 +124,7 @@ extension HostedHub {
         let runs = verdict == .run || world.meddler?.ignoresRecords == true
         if case .forget = once {} else { noteCall(in: number, runs: runs) }
         guard runs else {
-            world.marks.reach(.record(verdict == .expired ? .expiredKey : .repetition))
+            world.coverage.reach(.record(verdict == .expired ? .expiredKey : .repetition))
             return verdict != .expired
         }
         if case .forget = once { return true }
@@ -245,7 +245,7 @@ extension HostedHub {
         if step.stops { askToStop(number) }
         for timer in step.timers { fire(timer, in: number) }
         for send in step.sends {
-            world.marks.reach(.record(.send))
+            world.coverage.reach(.record(.send))
             let receiver = send.receiver.child
             let owed = receiver.isSystem ? pack(send.call, for: receiver) : CallBook.state(in: send.call.arguments)
             call(receiver, owed, for: .send(send, of: number), mayStart: send.start != nil)
@@ -266,7 +266,7 @@ extension HostedHub {
     }
 
     private func tellToForget(_ ended: EndedSend, of number: UInt64) {
-        world.marks.reach(.record(.forget))
+        world.coverage.reach(.record(.forget))
         let receiver = ended.receiver.child
         if world.hasStops, rows[receiver.heir] != nil {
             call(receiver.heir, world.calls.begin(receiver.heir, of: self), for: .forget(ended, of: 0))
@@ -308,9 +308,9 @@ extension HostedHub {
         guard instances[number]?.record?.writer.agenda.admit(timer: timer.name) == true else { return }
         if instances[number]?.id.child.isSystem == true { return review(number) }
         if timer.name == KeptTimer.expiryName { return expire(number) }
-        if timer.call.method == "then" { world.marks.reach(.record(.callBack)) }
+        if timer.call.method == "then" { world.coverage.reach(.record(.callBack)) }
         let call = CallBook.state(in: timer.call.arguments)
-        world.marks.reach(.record(.timer))
+        world.coverage.reach(.record(.timer))
         world.once.timers.insert(call)
         world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
         execute(call, in: number, mayOwe: false)

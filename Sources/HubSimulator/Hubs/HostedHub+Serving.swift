@@ -52,7 +52,7 @@ extension HostedHub {
         switch admission {
         case .run: run(turn, call.waiter, number)
         case .waiting: break
-        case .joined: world.marks.reach(.call(.joined))
+        case .joined: world.coverage.reach(.call(.joined))
         case .answer(let stored) where !stored.bytes.isEmpty:
             return answer(step: call.waiter, with: stored, epoch, of: number)
         case .answer(let stored) where stored.isFailure: return answer(call.waiter, .failed(.notExecuted), epoch)
@@ -184,7 +184,7 @@ extension HostedHub {
         if transactions.turns.contains(turn) { return }
         withdraw(turn, of: request, number, .deadlinePassed)
         guard let waiter = instances[number]?.waiters.removeValue(forKey: turn) else { return }
-        world.marks.reach(.call(.overdue))
+        world.coverage.reach(.call(.overdue))
         let failure = HubFailure(HubError(.deadlineExceeded, "overdue", outcome: .unknown))
         answer(waiter, .hub(failure), instances[number]?.gate.epoch ?? .none)
     }

@@ -37,7 +37,7 @@ extension HostedHub {
         guard isIdle, instances[number]?.life.doze(after: instance.gate.version) == true else { return false }
         instances[number]?.book.hasDozed = true
         world.desiredEntries.slept(instance.id.child, on: self)
-        world.marks.reach(.record(.doze))
+        world.coverage.reach(.record(.doze))
         return true
     }
 

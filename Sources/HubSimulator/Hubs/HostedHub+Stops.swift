@@ -33,7 +33,7 @@ extension HostedHub {
 
     func takeStoppedState(of number: UInt64, leavesKeys: Bool) -> Result<HandedState, SealFault> {
         guard let instance = instances[number] else { return .failure(.busy) }
-        world.marks.reach(.record(instance.start.isStopped ? .stateOnlyStop : .savedStop))
+        world.coverage.reach(.record(instance.start.isStopped ? .stateOnlyStop : .savedStop))
         // The process hangs, or cannot give its state.
         if !instance.start.isStopped, world.liveness == nil, chance.below(8) == 0 {
             return .failure(.noState("it threw"))

@@ -75,14 +75,14 @@ extension HostedHub {
     /// How long a request takes. During an outage the store fails, or hangs until it is back or the limit has passed.
     func storeTime(within limit: Duration) -> (time: Time, succeeds: Bool) {
         if let outage = plannedOutage {
-            world.marks.reach(.record(.outage))
+            world.coverage.reach(.record(.outage))
             let left = outage.times.upperBound - world.now + .milliseconds(10)
             return outage.hangs ? (min(left, Time(limit)), left < Time(limit)) : (.milliseconds(1), false)
         }
         if world.plan.conditions.hubs.areStoresFaulty, !world.isClosing, !isStoreAway, storeChance.below(400) == 0 {
             let outage = storeChance.within(.milliseconds(100)...(.seconds(3)))
             world.troubled(until: world.now + outage + Time(Limits.storeRetry * 4))
-            world.marks.reach(.storeFault)
+            world.coverage.reach(.storeFault)
             storeOutage = (now.nanoseconds + outage, storeChance.below(2) == 0)
         }
         guard isStoreAway else { return (storeChance.within(20_000...(.milliseconds(4))), true) }
@@ -104,7 +104,7 @@ extension HostedHub {
         case .steppedAside(let isAside):
             hasSteppedAside = isAside
             guard isAside else { return }
-            world.marks.reach(.record(.steppedAside))
+            world.coverage.reach(.record(.steppedAside))
             // The members' last reports may be from before the outage.
             let recent = world.now - Time(Limits.savingReport)
             if world.outages.contains(where: {
@@ -156,8 +156,8 @@ extension HostedHub {
         let mayTear = !isAcknowledged && world.plan.conditions.hubs.hasRecords
         for write in batch where isKept && !(mayTear && storeChance.below(2) == 0) {
             answers[write.key] = world.authority.refuses(write) ? .refused : store.write(write)
-            if case .piece = write.key { world.marks.reach(.record(.piece)) }
-            if write.replacesUpTo != nil { world.marks.reach(.record(.offeredState)) }
+            if case .piece = write.key { world.coverage.reach(.record(.piece)) }
+            if write.replacesUpTo != nil { world.coverage.reach(.record(.offeredState)) }
         }
         if world.plan.conditions.hubs.hasRecords { checkStored(after: batch) }
         if isAcknowledged, lane != .side, copying.storeReadsInWrites { readAlong(batch, into: &answers) }
@@ -188,7 +188,7 @@ extension HostedHub {
             if case .state = key, storePlan.unwritten(key) != nil { continue }
             guard let answer = StoredForm.answer(toReadOf: key, record, at: now.wallMilliseconds) else { continue }
             answers[write.key] = answer
-            world.marks.reach(.record(.readInWrite))
+            world.coverage.reach(.record(.readInWrite))
         }
     }
 

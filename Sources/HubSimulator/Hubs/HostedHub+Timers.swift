@@ -79,7 +79,7 @@ extension HostedHub {
         let verdict = WakeHint.verdict(on: stored, newest: newest, isShared: copying.store == .shared, at: wall)
         if case .remove(let version) = verdict { remove(hint, version) }
         guard verdict == .wake else { return }
-        world.marks.reach(.record(.wokenByTimer))
+        world.coverage.reach(.record(.wokenByTimer))
         guard let newest, let child = newest.child else { return }
         let mayStayUnlisted =
             mayBeUnlisted(child.id) && request(toWake: child.id, origin: child, calledAt: now).maySpeculate

@@ -69,7 +69,7 @@ extension HostedHub {
             if case .failed(let known) = end {
                 do throws(HubError) {
                     let pause = try attempts.pause(after: HubError(call.code, "", outcome: known), at: hub.now)
-                    hub.world.marks.reach(.record(.repeatedTransaction))
+                    hub.world.coverage.reach(.record(.repeatedTransaction))
                     return hub.later(.resumes { $0.attempt(number, attempts, since: began) }, after: Time(pause))
                 } catch {
                     outcome = error.outcome
@@ -185,7 +185,7 @@ extension HostedHub {
             let row = try? storePlan.row(copy, of: step.participant.part.child, at: now.wallMilliseconds),
             let next = try? step.participant.pass(on: row, at: now)
         else { return end(step, failing: .deadlineExceeded) }
-        if row.value.count < copy.state.byteCount { world.marks.reach(.record(.rowAfterPieces)) }
+        if row.value.count < copy.state.byteCount { world.coverage.reach(.record(.rowAfterPieces)) }
         switch next {
         case .call(let onward, let demand):
             call(onward, of: step.transaction, demand, from: step.participant) { hub, call, end in
@@ -225,7 +225,7 @@ extension HostedHub {
             later(.resumes { $0.post(.instanceOutranked(instance.id, by: instance.id.epoch)) }, after: .milliseconds(1))
         } else {
             if outcome == .unknown {
-                world.marks.reach(.record(.restartInDoubt))
+                world.coverage.reach(.record(.restartInDoubt))
                 post(.judged(reverts: true), to: number)
             }
             tell(.rowEnded(number, outcome))
@@ -241,7 +241,7 @@ extension HostedHub {
             checkAnswer(to: world.calls.step(to: step.state).call, of: instance)
         }
         guard step.stops else { return }
-        world.marks.reach(.record(.stopInTransaction))
+        world.coverage.reach(.record(.stopInTransaction))
         change(agendaOf: step.instance) { $0.saveStopRequest() }
         askToStop(step.instance)
     }
@@ -269,7 +269,7 @@ extension HostedHub {
             }
             return
         }
-        if batch.count > 1 { world.marks.reach(.record(.commitBatch)) }
+        if batch.count > 1 { world.coverage.reach(.record(.commitBatch)) }
         var (time, succeeds) = storeTime(within: Limits.transactionPatience * 2)
         let unanswered = Errand.resumes { _ = $0.commit(batch) }
         switch world.now < world.liveness?.faultsEnd ?? 0 && succeeds ? storeChance.below(10) : .max {
@@ -304,11 +304,11 @@ extension HostedHub {
         for entry in batch {
             let writes = entry.rows.flatMap { $0.writes(withFence: world.meddler?.commitsWithoutFences != true) }
             guard !writes.contains(where: world.authority.refuses), store.commit(writes) else {
-                world.marks.reach(.record(.refusedCommit))
+                world.coverage.reach(.record(.refusedCommit))
                 continue
             }
             written.insert(entry.ticket)
-            world.marks.reach(.record(.transaction))
+            world.coverage.reach(.record(.transaction))
             world.transactions.committed(entry.rows.map(\.child), on: self)
             checkStored(entry.rows.map(\.child))
         }

@@ -102,7 +102,7 @@ extension HubResident {
         let link = links.remove(at: place).number
         let count = held.count
         held.removeAll { $0.waiter.link == link }
-        if held.count < count { world.marks.reach(.call(.heldInVain)) }
+        if held.count < count { world.coverage.reach(.call(.heldInVain)) }
         for hub in hubs { hub.lost(link) }
     }
 

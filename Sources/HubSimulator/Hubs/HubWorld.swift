@@ -75,7 +75,7 @@ final class HubWorld {
     /// The same for one child, which both sides of a cut have started.
     @exclusivity(unchecked) private var doubledUntil: [HubChild: Time] = [:]
     @exclusivity(unchecked) var trace = Trace()
-    @exclusivity(unchecked) var marks = MarkCounts()
+    @exclusivity(unchecked) var coverage = Coverage()
     /// Receives each line of the trace.
     @exclusivity(unchecked) var reporter: ((Int, String) -> Void)?
     @exclusivity(unchecked) private(set) var complaints: [(rule: Violation.Rule, seat: Int, text: String)] = []
@@ -342,10 +342,10 @@ final class HubWorld {
 
     func note(_ event: HubEvent, _ hub: HostedHub) {
         handled += 1
-        marks.reach(.hubEvent(event.kind))
+        coverage.reach(.hubEvent(event.kind))
         trace.begin(.hubEvent, event.kind.rawValue, at: now, seat: hub.seat)
         trace.bytes.traced(event)
-        if case .authorityAnswered(let answer) = event { marks.reach(.authorityAnswer(answer.kind)) }
+        if case .authorityAnswered(let answer) = event { coverage.reach(.authorityAnswer(answer.kind)) }
         if let reporter { reporter(hub.seat, "\(hub.id) < \(event.words)") }
     }
 
@@ -357,9 +357,9 @@ final class HubWorld {
     }
 
     func note(_ effect: DurabilityEffect, _ hub: HostedHub) {
-        if let kind = effect.kind { marks.reach(.durability(kind)) }
-        if case .sendStates = effect { marks.reach(.copyMessage(.states)) }
-        if case .send(let message, _) = effect, let kind = message.kind { marks.reach(.copyMessage(kind)) }
+        if let kind = effect.kind { coverage.reach(.durability(kind)) }
+        if case .sendStates = effect { coverage.reach(.copyMessage(.states)) }
+        if case .send(let message, _) = effect, let kind = message.kind { coverage.reach(.copyMessage(kind)) }
         if let reporter { reporter(hub.seat, "\(hub.id) durability   > \(Self.plain(effect))") }
     }
 
@@ -376,11 +376,11 @@ final class HubWorld {
     }
 
     func note(_ effect: HubEffect, _ hub: HostedHub) {
-        marks.reach(.hubEffect(effect.kind))
+        coverage.reach(.hubEffect(effect.kind))
         trace.begin(.hubEffect, effect.kind.rawValue, at: now, seat: hub.seat)
         trace.bytes.traced(effect)
         if let reporter { reporter(hub.seat, "\(hub.id)   > \(effect.words)") }
-        effect.mark(&marks)
+        effect.coverContents(&coverage)
     }
 }
 

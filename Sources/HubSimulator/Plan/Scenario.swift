@@ -186,12 +186,12 @@ extension ScenarioReader {
     private func pairFault(_ body: Words, _ span: Time?) throws(Reason) -> HubSimulator.Fault {
         guard body.count == 2 else { throw Reason(text: "too many words") }
         if body[0] == "heal", body[1] == "all" { return .healAll }
-        guard let mark = body[1].firstIndex(where: { $0 == "-" || $0 == ">" }) else {
+        guard let separator = body[1].firstIndex(where: { $0 == "-" || $0 == ">" }) else {
             throw Reason(text: "two nodes are joined by - or >")
         }
-        let one = try seat(body[1][..<mark])
-        let other = try seat(body[1][body[1].index(after: mark)...])
-        let isBoth = body[1][mark] == "-"
+        let one = try seat(body[1][..<separator])
+        let other = try seat(body[1][body[1].index(after: separator)...])
+        let isBoth = body[1][separator] == "-"
         switch body[0] {
         case "cut": return .cut(one, other, both: isBoth, for: span)
         case "heal": return .heal(one, other)

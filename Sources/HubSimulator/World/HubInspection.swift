@@ -61,7 +61,7 @@ struct HubInspection {
             if !host.isAuthorityLost { host.complain(.placement, "\(child) is neither listed nor served (L1)") }
             return
         }
-        hubs.marks.reach(.record(.unlistedAtRest))
+        hubs.coverage.reach(.record(.unlistedAtRest))
         for hub in serving {
             checkPromises(child, host.look { Self.known(child, $0.registry) }, hub)
             guard hub !== host, hub.rows[child] != nil || hub.open[child] != nil || hub.isUnlisted(child) else {

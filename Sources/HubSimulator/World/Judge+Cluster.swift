@@ -105,7 +105,7 @@ extension Judge {
                 return fail(.identity, process.seat, "ended, and not because its name is taken (S14)", at: world.now)
             }
         }
-        marks.reach(.check(.oneOfTwins))
+        coverage.reach(.check(.oneOfTwins))
     }
 
     // MARK: - Scenarios

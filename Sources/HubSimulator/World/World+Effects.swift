@@ -16,7 +16,7 @@ extension World {
     }
 
     private func perform(_ effect: NodeEffect, by node: SimulatedNode, at instant: Instant) {
-        marks.reach(.effect(effect.kind))
+        coverage.reach(.effect(effect.kind))
         trace.begin(.effect, effect.kind.rawValue, at: now, seat: node.seat)
         trace.bytes.traced(effect)
         report(node.seat, "  > \(effect.words)")
@@ -41,8 +41,8 @@ extension World {
     }
 
     private func take(_ note: MembershipNote) {
-        marks.reach(.note(note.kind))
-        if case .died(_, _, let cause) = note { marks.reach(.death(cause)) }
+        coverage.reach(.note(note.kind))
+        if case .died(_, _, let cause) = note { coverage.reach(.death(cause)) }
     }
 
     private func send(_ message: NodeMessage, to peer: NodeName, by node: SimulatedNode) {
@@ -57,7 +57,7 @@ extension World {
         }
         trace.bytes.raw(scratch.bytes)
         judge.sent(message, bytes: scratch.count, by: node, at: now)
-        guard let wire = node.connections[peer] else { return marks.reach(.travel(.withoutConnection)) }
+        guard let wire = node.connections[peer] else { return coverage.reach(.travel(.withoutConnection)) }
         messagesSent += 1
         bytesSent += UInt64(scratch.count)
         self.message(scratch.copy, from: wire)

@@ -118,8 +118,8 @@ extension World {
     private func readMessage(_ bytes: [UInt8], _ wire: WireRef, _ node: SimulatedNode) {
         guard let end = look(at: wire, { (phase: $0.phase, peer: $0.peer, incarnation: $0.peerIncarnation) }),
             end.phase == .up, let peer = end.peer
-        else { return marks.reach(.travel(.connectionGone)) }
-        marks.reach(.travel(.arrived))
+        else { return coverage.reach(.travel(.connectionGone)) }
+        coverage.reach(.travel(.arrived))
         if let known = read[bytes] {
             node.hubs?.received(known.message, for: known.hub, from: peer, end.incarnation)
             return
@@ -138,7 +138,7 @@ extension World {
             switch try MachineEnvelope(from: &reader).machine {
             case .node:
                 let message = try NodeMessage(from: &reader)
-                markContents(of: message)
+                coverContents(of: message)
                 node.inbox.append(.received(message, from: peer, incarnation))
             case .hub(let hub):
                 let message = try HubMessage(from: &reader)
@@ -152,11 +152,11 @@ extension World {
         }
     }
 
-    private func markContents(of message: NodeMessage) {
+    private func coverContents(of message: NodeMessage) {
         guard let kind = message.kind, case .membership(let membership) = message else { return }
-        marks.reach(.message(kind))
-        for update in membership.updates { marks.reach(.update(update.kind)) }
-        if case .verdict(_, let verdict) = membership.body { marks.reach(.verdict(verdict)) }
+        coverage.reach(.message(kind))
+        for update in membership.updates { coverage.reach(.update(update.kind)) }
+        if case .verdict(_, let verdict) = membership.body { coverage.reach(.verdict(verdict)) }
     }
 
     // MARK: - Link actions

@@ -223,7 +223,7 @@ extension World {
 
     private func handle(_ event: NodeEvent, by node: SimulatedNode, at instant: Instant) {
         coreEvents += 1
-        marks.reach(.event(event.kind))
+        coverage.reach(.event(event.kind))
         trace.begin(.event, event.kind.rawValue, at: now, seat: node.seat)
         trace.bytes.traced(event)
         report(node.seat, "< \(event.words)")

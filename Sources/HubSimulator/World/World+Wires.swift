@@ -164,7 +164,7 @@ extension World {
     func deliver(_ input: SimulatedNode.Input, over wire: WireRef) {
         guard let end = look(at: wire, { (seat: $0.seat, boot: $0.boot, phase: $0.phase) }), end.phase != .ended
         else {
-            if case .message = input { marks.reach(.travel(.connectionGone)) }
+            if case .message = input { coverage.reach(.travel(.connectionGone)) }
             return
         }
         let node = nodes[end.seat]
@@ -212,25 +212,25 @@ extension World {
         let far = wire.other
         guard let own = look(at: wire, { $0.seat }), let end = look(at: far, { (seat: $0.seat, phase: $0.phase) }),
             end.phase != .ended, !wires[Int(wire.place)].isBroken, nodes[end.seat].state != .gone
-        else { return marks.reach(.travel(.connectionGone)) }
+        else { return coverage.reach(.travel(.connectionGone)) }
         let loss = air.lossPerMillion + (weather.lossUntil > now ? weather.lossPerMillion : 0)
-        if losses.happens(perMillion: loss) { return marks.reach(.travel(.lost)) }
+        if losses.happens(perMillion: loss) { return coverage.reach(.travel(.lost)) }
         if isCut(from: own, to: end.seat, on: wire) {
             guard air.cutsHold, look(at: far, { $0.stalledMessages.count }) ?? 0 < 64 else {
-                return marks.reach(.travel(.cutOff))
+                return coverage.reach(.travel(.cutOff))
             }
             self[far]?.stalledMessages.append(bytes)
-            return marks.reach(.travel(.heldUp))
+            return coverage.reach(.travel(.heldUp))
         }
         var arrival = now + travel()
         if losses.happens(perMillion: air.latePerMillion) {
             arrival += delays.within(0...air.lateness)
-            marks.reach(.travel(.late))
+            coverage.reach(.travel(.late))
         }
         queue.add(.message(far, bytes), at: arrival)
         let double = air.doublePerMillion + (weather.doubleUntil > now ? weather.doublePerMillion : 0)
         guard losses.happens(perMillion: double) else { return }
-        marks.reach(.travel(.doubled))
+        coverage.reach(.travel(.doubled))
         queue.add(.message(far, bytes), at: now + travel())
     }
 
@@ -262,7 +262,7 @@ extension World {
     private func down(_ end: WireEnd, _ node: SimulatedNode, _ loss: LinkLoss, _ wire: WireRef) {
         guard let peer = end.peer else { return }
         let ended = LinkEnd(loss)
-        marks.reach(.linkEnd(ended))
+        coverage.reach(.linkEnd(ended))
         if node.connections[peer] == wire { node.connections[peer] = nil }
         node.inbox.append(.linkDown(peer, end.peerIncarnation, ended))
         tell(.linkDown(peer, end.peerIncarnation), to: node)
@@ -273,7 +273,7 @@ extension World {
         guard wire.end == 0, let fault = DialFault(loss), let (address, meant) = node.links.dialed(end.id) else {
             return
         }
-        marks.reach(.dialFault(fault.kind))
+        coverage.reach(.dialFault(fault.kind))
         node.inbox.append(.dialFailed(address, node: meant, fault))
     }
 

@@ -20,7 +20,7 @@ package final class World {
     let barriers: Barriers
     @exclusivity(unchecked) var weather = Weather()
     @exclusivity(unchecked) var trace = Trace()
-    @exclusivity(unchecked) package var marks = MarkCounts()
+    @exclusivity(unchecked) package var coverage = Coverage()
     @exclusivity(unchecked) var judge: Judge
     /// Receives each line of the trace.
     @exclusivity(unchecked) var reporter: ((String) -> Void)?
@@ -78,7 +78,7 @@ package final class World {
         for index in plan.expectations.indices { queue.add(.expected(index), at: plan.expectations[index].time) }
         for index in plan.requests.indices { queue.add(.asked(index), at: plan.requests[index].time) }
         if hubs?.liveness != nil { queue.add(.audit, at: LivenessBook.startUp) }
-        for shape in plan.shapes { marks.reach(.shape(shape)) }
+        for shape in plan.shapes { coverage.reach(.shape(shape)) }
         disturb(until: max(plan.conditions.startSpread, plan.introduction))
     }
 

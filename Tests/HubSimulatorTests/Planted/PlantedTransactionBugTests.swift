@@ -43,13 +43,13 @@ struct PlantedTransactionBugTests {
 
     @Test("without one, transactions are whole through stops, journals, batches and an authority", .needs(.fullRun))
     func whole() {
-        var marks = MarkCounts()
+        var coverage = Coverage()
         for seed in 1...20 as ClosedRange<UInt64> {
             let result = Simulation.run(plan(of: seed))
             #expect(result.violation == nil, "seed \(seed)")
-            marks.add(result.marks)
-            if seed > 1, Mark.transactionCases.allSatisfy({ marks[$0] > 0 }) { return }
+            coverage.add(result.coverage)
+            if seed > 1, CoveragePoint.transactionCases.allSatisfy({ coverage[$0] > 0 }) { return }
         }
-        Issue.record("never reached: \(Mark.transactionCases.filter { marks[$0] == 0 })")
+        Issue.record("never reached: \(CoveragePoint.transactionCases.filter { coverage[$0] == 0 })")
     }
 }

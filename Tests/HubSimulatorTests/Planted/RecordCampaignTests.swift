@@ -57,7 +57,7 @@ struct RecordCampaignTests {
             of: "seed 2\nnodes 3\nconditions recommended\nseconds 10\nat 3s: rush all for 6s\n")
         let result = Simulation.run(plan)
         #expect(result.violation == nil, "\(result.violation?.description ?? "")")
-        #expect(result.marks[.record(.waitForAdmission)] > 0 && result.marks[.record(.refusedCall)] > 0)
+        #expect(result.coverage[.record(.waitForAdmission)] > 0 && result.coverage[.record(.refusedCall)] > 0)
     }
 
     @Test("across stops of both sorts, no saved send is lost and nothing runs twice", .needs(.fullRun))
@@ -68,8 +68,8 @@ struct RecordCampaignTests {
             #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
             await Task.yield()
         }
-        for mark in [.ownStop, .savedStop, .inheritedMemory, .callBack] as [RecordMark] {
-            #expect(campaign.marks[.record(mark)] > 0, "\(mark)")
+        for point in [.ownStop, .savedStop, .inheritedMemory, .callBack] as [RecordPoint] {
+            #expect(campaign.coverage[.record(point)] > 0, "\(point)")
         }
     }
 
@@ -81,7 +81,7 @@ struct RecordCampaignTests {
             #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
             await Task.yield()
         }
-        #expect(campaign.marks[.record(.unlistedAnswer)] > 20)
+        #expect(campaign.coverage[.record(.unlistedAnswer)] > 20)
     }
 
     enum Debt { case sends, keys, receipts }

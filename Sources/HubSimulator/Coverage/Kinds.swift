@@ -2,8 +2,8 @@
 
 package import HubCore
 
-// Payload-free mirrors of enums. The switches are exhaustive, so a new case needs a mark to compile, and a campaign
-// fails until it reaches that mark.
+// Payload-free mirrors of enums. The switches are exhaustive, so a new case needs a point to compile, and a campaign
+// fails until it reaches that point.
 
 extension NodeEvent {
     package enum Kind: UInt8, CaseIterable, Sendable {

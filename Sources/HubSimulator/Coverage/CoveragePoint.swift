@@ -3,7 +3,7 @@
 package import HubCore
 
 /// A coverage point that a campaign must reach.
-package enum Mark: Hashable, Sendable {
+package enum CoveragePoint: Hashable, Sendable {
     case event(NodeEvent.Kind)
     case effect(NodeEffect.Kind)
     case message(NodeMessage.Kind)
@@ -34,7 +34,7 @@ package enum Mark: Hashable, Sendable {
     case copyMessage(CopyMessage.Kind)
     case durability(DurabilityEffect.Kind)
     case storeFault
-    case record(RecordMark)
+    case record(RecordPoint)
 }
 
 /// Checks that run only when no fault interferes.
@@ -94,54 +94,63 @@ package enum CallStep: UInt8, CaseIterable, Sendable {
         heldInVain
 }
 
-extension Mark: CaseIterable {
-    package static let allCases: [Mark] =
-        NodeEvent.Kind.allCases.map(Mark.event) + NodeEffect.Kind.allCases.map(Mark.effect)
-        + NodeMessage.Kind.allCases.map(Mark.message) + MemberUpdate.Kind.allCases.map(Mark.update)
-        + MembershipMessage.Verdict.allCases.map(Mark.verdict) + MembershipNote.Kind.allCases.map(Mark.note)
-        + MembershipNote.DeathCause.allCases.map(Mark.death) + LinkEnd.allCases.map(Mark.linkEnd)
-        + DialFault.Kind.allCases.map(Mark.dialFault) + StandingStep.allCases.map(Mark.standing)
-        + StateStep.allCases.map(Mark.state) + Fault.Kind.allCases.map(Mark.fault) + Shape.allCases.map(Mark.shape)
-        + Travel.allCases.map(Mark.travel) + CallStep.allCases.map(Mark.call) + Check.allCases.map(Mark.check)
+extension CoveragePoint: CaseIterable {
+    package static let allCases: [CoveragePoint] =
+        NodeEvent.Kind.allCases.map(CoveragePoint.event) + NodeEffect.Kind.allCases.map(CoveragePoint.effect)
+        + NodeMessage.Kind.allCases.map(CoveragePoint.message) + MemberUpdate.Kind.allCases.map(CoveragePoint.update)
+        + MembershipMessage.Verdict.allCases.map(CoveragePoint.verdict)
+        + MembershipNote.Kind.allCases.map(CoveragePoint.note)
+        + MembershipNote.DeathCause.allCases.map(CoveragePoint.death) + LinkEnd.allCases.map(CoveragePoint.linkEnd)
+        + DialFault.Kind.allCases.map(CoveragePoint.dialFault) + StandingStep.allCases.map(CoveragePoint.standing)
+        + StateStep.allCases.map(CoveragePoint.state) + Fault.Kind.allCases.map(CoveragePoint.fault)
+        + Shape.allCases.map(CoveragePoint.shape)
+        + Travel.allCases.map(CoveragePoint.travel) + CallStep.allCases.map(CoveragePoint.call)
+        + Check.allCases.map(CoveragePoint.check)
         + hubCases
 
-    /// The marks that only worlds with timers, sends and readers reach.
-    package static let recordCases: [Mark] = RecordMark.allCases.prefix { $0 != .ownStop }.map(Mark.record)
+    /// The points that only worlds with timers, sends and readers reach.
+    package static let recordCases: [CoveragePoint] = RecordPoint.allCases.prefix { $0 != .ownStop }.map(
+        CoveragePoint.record)
     /// Those that only the profile `stops` reaches.
-    package static let stopCases: [Mark] = RecordMark.allCases.drop { $0 != .ownStop }.prefix { $0 != .unlistedAnswer }
-        .map(Mark.record)
+    package static let stopCases: [CoveragePoint] = RecordPoint.allCases.drop { $0 != .ownStop }.prefix {
+        $0 != .unlistedAnswer
+    }
+    .map(CoveragePoint.record)
     /// Those that only the profile `entities` reaches.
-    package static let entityCases: [Mark] = RecordMark.allCases.drop { $0 != .unlistedAnswer }
-        .prefix { $0 != .blankState }.map(Mark.record)
+    package static let entityCases: [CoveragePoint] = RecordPoint.allCases.drop { $0 != .unlistedAnswer }
+        .prefix { $0 != .blankState }.map(CoveragePoint.record)
     /// Those that the profile `recommended` must reach.
-    package static let recommendedCases: [Mark] = RecordMark.allCases.drop { $0 != .blankState }.prefix {
+    package static let recommendedCases: [CoveragePoint] = RecordPoint.allCases.drop { $0 != .blankState }.prefix {
         $0 != .waitForAdmission
-    }.map(Mark.record)
+    }.map(CoveragePoint.record)
     /// Those that only the profile `overload` reaches.
-    package static let overloadCases: [Mark] = RecordMark.allCases.drop { $0 != .waitForAdmission }
-        .prefix { $0 != .transaction }.map(Mark.record)
+    package static let overloadCases: [CoveragePoint] = RecordPoint.allCases.drop { $0 != .waitForAdmission }
+        .prefix { $0 != .transaction }.map(CoveragePoint.record)
     /// Those that only the profile `transactions` reaches.
-    package static let transactionCases: [Mark] = RecordMark.allCases.drop { $0 != .transaction }.map(Mark.record)
+    package static let transactionCases: [CoveragePoint] = RecordPoint.allCases.drop { $0 != .transaction }.map(
+        CoveragePoint.record)
 
-    /// The marks that only worlds with stores and forks reach.
-    package static let stateCases: [Mark] =
-        CopyMessage.Kind.allCases.map(Mark.copyMessage) + DurabilityEffect.Kind.allCases.map(Mark.durability)
+    /// The points that only worlds with stores and forks reach.
+    package static let stateCases: [CoveragePoint] =
+        CopyMessage.Kind.allCases.map(CoveragePoint.copyMessage)
+        + DurabilityEffect.Kind.allCases.map(CoveragePoint.durability)
         + [.storeFault, .hubEvent(.instanceSlept), .hubEvent(.instanceOutranked), .hubEvent(.instanceOutdated)]
         + [.hubEvent(.instanceFenced)]
 
-    private static let hubCases: [Mark] =
-        HubEvent.Kind.allCases.map(Mark.hubEvent).filter { !stateCases.contains($0) } + stateCases + recordCases
+    private static let hubCases: [CoveragePoint] =
+        HubEvent.Kind.allCases.map(CoveragePoint.hubEvent).filter { !stateCases.contains($0) } + stateCases
+        + recordCases
         + stopCases + entityCases + recommendedCases + overloadCases + transactionCases
-        + HubEffect.Kind.allCases.map(Mark.hubEffect)
-        + HubMessage.Kind.allCases.map(Mark.hubMessage)
-        + HubNote.Kind.allCases.map(Mark.hubNote)
-        + ExitReason.Kind.allCases.map(Mark.exit)
-        + StartFault.Kind.allCases.map(Mark.startFault)
-        + StopOrder.Cause.Kind.allCases.map(Mark.stopCause)
-        + ActivationCause.allCases.map(Mark.cause)
-        + AuthorityAction.Kind.allCases.map(Mark.authority)
-        + AuthorityAnswer.Kind.allCases.map(Mark.authorityAnswer)
-        + ChildOutcome.Kind.allCases.map(Mark.outcome)
+        + HubEffect.Kind.allCases.map(CoveragePoint.hubEffect)
+        + HubMessage.Kind.allCases.map(CoveragePoint.hubMessage)
+        + HubNote.Kind.allCases.map(CoveragePoint.hubNote)
+        + ExitReason.Kind.allCases.map(CoveragePoint.exit)
+        + StartFault.Kind.allCases.map(CoveragePoint.startFault)
+        + StopOrder.Cause.Kind.allCases.map(CoveragePoint.stopCause)
+        + ActivationCause.allCases.map(CoveragePoint.cause)
+        + AuthorityAction.Kind.allCases.map(CoveragePoint.authority)
+        + AuthorityAnswer.Kind.allCases.map(CoveragePoint.authorityAnswer)
+        + ChildOutcome.Kind.allCases.map(CoveragePoint.outcome)
 
     private var group: Int {
         switch self {
@@ -220,7 +229,7 @@ extension Mark: CaseIterable {
     static let places = 31 * 64
 }
 
-extension Mark: CustomStringConvertible {
+extension CoveragePoint: CustomStringConvertible {
     package var description: String {
         switch self {
         case .event(let kind): "event \(kind)"
@@ -258,29 +267,29 @@ extension Mark: CustomStringConvertible {
     }
 }
 
-/// How often each mark was reached.
-package struct MarkCounts: Sendable {
-    private var counts = [UInt64](repeating: 0, count: Mark.places)
+/// How often each point was reached.
+package struct Coverage: Sendable {
+    private var counts = [UInt64](repeating: 0, count: CoveragePoint.places)
 
     package init() {}
 
-    package mutating func reach(_ mark: Mark) { counts[mark.place] += 1 }
+    package mutating func reach(_ point: CoveragePoint) { counts[point.place] += 1 }
 
-    package subscript(mark: Mark) -> UInt64 { counts[mark.place] }
+    package subscript(point: CoveragePoint) -> UInt64 { counts[point.place] }
 
-    package mutating func add(_ other: MarkCounts) {
+    package mutating func add(_ other: Coverage) {
         for place in counts.indices { counts[place] += other.counts[place] }
     }
 
-    /// Adds one for each mark that `other` reached.
-    package mutating func addOnce(_ other: MarkCounts) {
+    /// Adds one for each point that `other` reached.
+    package mutating func addOnce(_ other: Coverage) {
         for place in counts.indices where other.counts[place] > 0 { counts[place] += 1 }
     }
 
-    /// The marks that were reached least, the rarest first.
-    package func rarest(_ count: Int) -> [(mark: Mark, count: UInt64)] {
-        Array(Mark.allCases.map { ($0, self[$0]) }.sorted { $0.1 < $1.1 }.prefix(count))
+    /// The points that were reached least, the rarest first.
+    package func rarest(_ count: Int) -> [(point: CoveragePoint, count: UInt64)] {
+        Array(CoveragePoint.allCases.map { ($0, self[$0]) }.sorted { $0.1 < $1.1 }.prefix(count))
     }
 
-    package var missing: [Mark] { Mark.allCases.filter { self[$0] == 0 } }
+    package var missing: [CoveragePoint] { CoveragePoint.allCases.filter { self[$0] == 0 } }
 }

@@ -78,7 +78,7 @@ extension DurabilityEffect {
         case .giveStandby: .giveStandby
         case .endStandby: .endStandby
         case .promoted(_, let standby): standby == nil ? nil : .promoted
-        // Messages have marks of their own, and no world fills the memory for forks.
+        // Messages have points of their own, and no world fills the memory for forks.
         case .send, .sendStates, .continueWork, .expectSnapshots, .describe, .tell(.asideDropped), .tell(.repairFailed):
             nil
         }
@@ -86,7 +86,7 @@ extension DurabilityEffect {
 }
 
 /// What happens in worlds with records.
-package enum RecordMark: UInt8, CaseIterable, Sendable {
+package enum RecordPoint: UInt8, CaseIterable, Sendable {
     case timer, wokenByTimer, send, forget, repetition, event, piece
     // Only in worlds with stops.
     case ownStop, savedStop, stateOnlyStop, orphan, inheritedSend, inheritedMemory, recalledSend

@@ -84,11 +84,11 @@ extension HubEffect {
     }
 
     /// Records coverage of the effect's contents.
-    func mark(_ marks: inout MarkCounts) {
+    func coverContents(_ coverage: inout Coverage) {
         switch self {
-        case .send(let message, _): if let kind = message.kind { marks.reach(.hubMessage(kind)) }
-        case .stopInstances(let orders): for order in orders { marks.reach(.stopCause(order.cause.kind)) }
-        case .tell(let note): if let kind = note.kind { marks.reach(.hubNote(kind)) }
+        case .send(let message, _): if let kind = message.kind { coverage.reach(.hubMessage(kind)) }
+        case .stopInstances(let orders): for order in orders { coverage.reach(.stopCause(order.cause.kind)) }
+        case .tell(let note): if let kind = note.kind { coverage.reach(.hubNote(kind)) }
         case .startInstances, .openInstances, .handOver, .sealInstances, .unsealInstances, .countTurns, .renewInstances,
             .suspendInstances, .resumeInstances, .publish, .answer, .finished, .ask, .place, .drained, .continueWork,
             .record, .dozeInstances, .sleepInstances:
@@ -104,7 +104,7 @@ extension HubMessage {
         case offered, accepted, declined, state, lacking, cluster, sought, listed
     }
 
-    /// `nil` for messages without a coverage mark.
+    /// `nil` for messages without a coverage point.
     package var kind: Kind? {
         switch self {
         case .registry(let message): message.body.kind
@@ -120,7 +120,7 @@ extension HubMessage {
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
         case .load, .declares, .stranded, .saving, .fitness, .votes, .share, .follows, .signals, .unknown: nil
         case .traps: nil  // No simulated process traps.
-        case .copy, .record: nil  // They have marks of their own.
+        case .copy, .record: nil  // They have points of their own.
         }
     }
 }
