@@ -6,7 +6,7 @@ package import HubCore
 package enum CoveragePoint: Hashable, Sendable {
     case event(NodeEvent.Kind)
     case effect(NodeEffect.Kind)
-    case message(NodeMessage.Kind)
+    case message(MembershipMessage.Body.Kind)
     case update(MemberUpdate.Kind)
     case verdict(MembershipMessage.Verdict)
     case note(MembershipNote.Kind)
@@ -97,7 +97,8 @@ package enum CallStep: UInt8, CaseIterable, Sendable {
 extension CoveragePoint: CaseIterable {
     package static let allCases: [CoveragePoint] =
         NodeEvent.Kind.allCases.map(CoveragePoint.event) + NodeEffect.Kind.allCases.map(CoveragePoint.effect)
-        + NodeMessage.Kind.allCases.map(CoveragePoint.message) + MemberUpdate.Kind.allCases.map(CoveragePoint.update)
+        + MembershipMessage.Body.Kind.allCases.map(CoveragePoint.message)
+        + MemberUpdate.Kind.allCases.map(CoveragePoint.update)
         + MembershipMessage.Verdict.allCases.map(CoveragePoint.verdict)
         + MembershipNote.Kind.allCases.map(CoveragePoint.note)
         + MembershipNote.DeathCause.allCases.map(CoveragePoint.death) + LinkEnd.allCases.map(CoveragePoint.linkEnd)
@@ -151,118 +152,52 @@ extension CoveragePoint: CaseIterable {
         + AuthorityAction.Kind.allCases.map(CoveragePoint.authority)
         + AuthorityAnswer.Kind.allCases.map(CoveragePoint.authorityAnswer)
         + ChildOutcome.Kind.allCases.map(CoveragePoint.outcome)
-
-    private var group: Int {
-        switch self {
-        case .event: 0
-        case .effect: 1
-        case .message: 2
-        case .note: 3
-        case .death: 4
-        case .linkEnd: 5
-        case .dialFault: 6
-        case .standing: 7
-        case .state: 8
-        case .fault: 9
-        case .shape: 10
-        case .travel: 11
-        case .call: 12
-        case .update: 13
-        case .verdict: 14
-        case .check: 15
-        case .hubEvent: 16
-        case .hubEffect: 17
-        case .hubMessage: 18
-        case .hubNote: 19
-        case .exit: 20
-        case .copyMessage: 27
-        case .durability: 28
-        case .storeFault: 29
-        case .record: 30
-        case .startFault: 21
-        case .stopCause: 22
-        case .cause: 23
-        case .authority: 24
-        case .authorityAnswer: 25
-        case .outcome: 26
-        }
-    }
-
-    private var member: UInt8 {
-        switch self {
-        case .event(let kind): kind.rawValue
-        case .effect(let kind): kind.rawValue
-        case .message(let kind): kind.rawValue
-        case .note(let kind): kind.rawValue
-        case .death(let cause): cause.rawValue
-        case .linkEnd(let end): end.rawValue
-        case .dialFault(let kind): kind.rawValue
-        case .standing(let step): step.rawValue
-        case .state(let step): step.rawValue
-        case .fault(let kind): kind.rawValue
-        case .shape(let shape): shape.rawValue
-        case .travel(let travel): travel.rawValue
-        case .call(let step): step.rawValue
-        case .update(let kind): kind.rawValue
-        case .verdict(let verdict): verdict.rawValue
-        case .check(let check): check.rawValue
-        case .hubEvent(let kind): kind.rawValue
-        case .hubEffect(let kind): kind.rawValue
-        case .hubMessage(let kind): kind.rawValue
-        case .hubNote(let kind): kind.rawValue
-        case .exit(let kind): kind.rawValue
-        case .copyMessage(let kind): kind.rawValue
-        case .durability(let kind): kind.rawValue
-        case .storeFault: 0
-        case .record(let kind): kind.rawValue
-        case .startFault(let kind): kind.rawValue
-        case .stopCause(let kind): kind.rawValue
-        case .cause(let cause): cause.rawValue
-        case .authority(let kind): kind.rawValue
-        case .authorityAnswer(let kind): kind.rawValue
-        case .outcome(let kind): kind.rawValue
-        }
-    }
-
-    /// A small unique index.
-    package var place: Int { group * 64 + Int(member) }
-    static let places = 31 * 64
 }
 
 extension CoveragePoint: CustomStringConvertible {
-    package var description: String {
+    static let places = 31 * 64
+
+    /// A small unique index.
+    package var place: Int { described(ForKind.self).place }
+    package var description: String { described(ForText.self).name.words }
+
+    private func place(_ group: Int, _ member: some RawRepresentable<UInt8>) -> Int {
+        group * 64 + Int(member.rawValue)
+    }
+
+    private func described<Use>(_ use: Use.Type) -> (place: Int, name: TraceLine<Use>) {
         switch self {
-        case .event(let kind): "event \(kind)"
-        case .effect(let kind): "effect \(kind)"
-        case .message(let kind): "message \(kind)"
-        case .note(let kind): "note \(kind)"
-        case .death(let cause): "death \(cause)"
-        case .linkEnd(let end): "connection \(end)"
-        case .dialFault(let kind): "dial \(kind)"
-        case .standing(let step): "standing \(step)"
-        case .state(let step): "belief \(step)"
-        case .fault(let kind): "fault \(kind)"
-        case .shape(let shape): "shape \(shape)"
-        case .travel(let travel): "message \(travel)"
-        case .call(let step): "call \(step)"
-        case .update(let kind): "rumour \(kind)"
-        case .verdict(let verdict): "verdict \(verdict)"
-        case .check(let check): "check \(check)"
-        case .hubEvent(let kind): "hub event \(kind)"
-        case .hubEffect(let kind): "hub effect \(kind)"
-        case .hubMessage(let kind): "hub message \(kind)"
-        case .hubNote(let kind): "hub note \(kind)"
-        case .copyMessage(let kind): "copy message \(kind)"
-        case .durability(let kind): "durability effect \(kind)"
-        case .record(let kind): "record \(kind)"
-        case .storeFault: "a store fails or hangs"
-        case .exit(let kind): "instance ended \(kind)"
-        case .startFault(let kind): "start fault \(kind)"
-        case .stopCause(let kind): "stop because \(kind)"
-        case .cause(let cause): "activated by \(cause)"
-        case .authority(let kind): "authority asked to \(kind)"
-        case .authorityAnswer(let kind): "authority \(kind)"
-        case .outcome(let kind): "outcome \(kind)"
+        case .event(let kind): (place(0, kind), "event \(kind)")
+        case .effect(let kind): (place(1, kind), "effect \(kind)")
+        case .message(let kind): (place(2, kind), "message \(kind)")
+        case .note(let kind): (place(3, kind), "note \(kind)")
+        case .death(let cause): (place(4, cause), "death \(cause)")
+        case .linkEnd(let end): (place(5, end), "connection \(end)")
+        case .dialFault(let kind): (place(6, kind), "dial \(kind)")
+        case .standing(let step): (place(7, step), "standing \(step)")
+        case .state(let step): (place(8, step), "belief \(step)")
+        case .fault(let kind): (place(9, kind), "fault \(kind)")
+        case .shape(let shape): (place(10, shape), "shape \(shape)")
+        case .travel(let travel): (place(11, travel), "message \(travel)")
+        case .call(let step): (place(12, step), "call \(step)")
+        case .update(let kind): (place(13, kind), "rumour \(kind)")
+        case .verdict(let verdict): (place(14, verdict), "verdict \(verdict)")
+        case .check(let check): (place(15, check), "check \(check)")
+        case .hubEvent(let kind): (place(16, kind), "hub event \(kind)")
+        case .hubEffect(let kind): (place(17, kind), "hub effect \(kind)")
+        case .hubMessage(let kind): (place(18, kind), "hub message \(kind)")
+        case .hubNote(let kind): (place(19, kind), "hub note \(kind)")
+        case .copyMessage(let kind): (place(20, kind), "copy message \(kind)")
+        case .durability(let kind): (place(21, kind), "durability effect \(kind)")
+        case .record(let kind): (place(22, kind), "record \(kind)")
+        case .storeFault: (23 * 64, "a store fails or hangs")
+        case .exit(let kind): (place(24, kind), "instance ended \(kind)")
+        case .startFault(let kind): (place(25, kind), "start fault \(kind)")
+        case .stopCause(let kind): (place(26, kind), "stop because \(kind)")
+        case .cause(let cause): (place(27, cause), "activated by \(cause)")
+        case .authority(let kind): (place(28, kind), "authority asked to \(kind)")
+        case .authorityAnswer(let kind): (place(29, kind), "authority \(kind)")
+        case .outcome(let kind): (place(30, kind), "outcome \(kind)")
         }
     }
 }

@@ -144,7 +144,7 @@ extension HostedHub {
     func send(inOrder message: HubMessage, to peer: NodeName) {
         guard peer != name else { return complain(.contract, "a copy message to itself") }
         guard let bytes = encode(message) else { return }
-        world.trace.bytes.raw(bytes)
+        world.trace.add(bytes)
         resident.frames.append(.send(bytes, to: peer))
     }
 

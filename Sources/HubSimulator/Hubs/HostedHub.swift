@@ -304,7 +304,7 @@ extension HostedHub {
     private func send(_ message: HubMessage, to peer: NodeName) {
         guard peer != name else { return complain(.contract, "a message to itself") }
         guard let bytes = encode(message) else { return }
-        world.trace.bytes.raw(bytes)
+        world.trace.add(bytes)
         orders.append(.tell(bytes, to: peer))
     }
 

@@ -342,9 +342,8 @@ final class HubWorld {
 
     func note(_ event: HubEvent, _ hub: HostedHub) {
         handled += 1
-        coverage.reach(.hubEvent(event.kind))
-        trace.begin(.hubEvent, event.kind.rawValue, at: now, seat: hub.seat)
-        trace.bytes.traced(event)
+        let kind = trace.record(.hubEvent, event, at: now, seat: hub.seat)
+        coverage.reach(.hubEvent(kind))
         if case .authorityAnswered(let answer) = event { coverage.reach(.authorityAnswer(answer.kind)) }
         if let reporter { reporter(hub.seat, "\(hub.id) < \(event.words)") }
     }
@@ -376,11 +375,15 @@ final class HubWorld {
     }
 
     func note(_ effect: HubEffect, _ hub: HostedHub) {
-        coverage.reach(.hubEffect(effect.kind))
-        trace.begin(.hubEffect, effect.kind.rawValue, at: now, seat: hub.seat)
-        trace.bytes.traced(effect)
+        let kind = trace.record(.hubEffect, effect, at: now, seat: hub.seat)
+        coverage.reach(.hubEffect(kind))
         if let reporter { reporter(hub.seat, "\(hub.id)   > \(effect.words)") }
-        effect.coverContents(&coverage)
+        switch effect {
+        case .send(let message, _): if let kind = message.kind { coverage.reach(.hubMessage(kind)) }
+        case .stopInstances(let orders): for order in orders { coverage.reach(.stopCause(order.cause.kind)) }
+        case .tell(let note): if let kind = note.kind { coverage.reach(.hubNote(kind)) }
+        default: break
+        }
     }
 }
 

@@ -16,9 +16,8 @@ extension World {
     }
 
     private func perform(_ effect: NodeEffect, by node: SimulatedNode, at instant: Instant) {
-        coverage.reach(.effect(effect.kind))
-        trace.begin(.effect, effect.kind.rawValue, at: now, seat: node.seat)
-        trace.bytes.traced(effect)
+        let kind = trace.record(.effect, effect, at: now, seat: node.seat)
+        coverage.reach(.effect(kind))
         report(node.seat, "  > \(effect.words)")
         judge.did(effect, node, at: now)
         switch effect {
@@ -55,7 +54,7 @@ extension World {
         } catch {
             return judge.fail(.wire, node.seat, "a message cannot be encoded: \(error)", at: now)
         }
-        trace.bytes.raw(scratch.bytes)
+        trace.add(scratch.bytes)
         judge.sent(message, bytes: scratch.count, by: node, at: now)
         guard let wire = node.connections[peer] else { return coverage.reach(.travel(.withoutConnection)) }
         messagesSent += 1

@@ -7,7 +7,7 @@ internal import HubCore
 extension World {
     func apply(_ fault: Fault) {
         if let kind = fault.kind { coverage.reach(.fault(kind)) }
-        trace.begin(.fault, fault.kind?.rawValue ?? 255, at: now, seat: -1)
+        trace.begin(.fault, UInt64(fault.kind?.rawValue ?? 255), at: now, seat: -1)
         report(-1, "fault: \(fault.words)")
         let wasCalm = judge.calmSince + .seconds(3) <= now
         disturb(until: Planned(now, fault).end)

@@ -153,7 +153,7 @@ extension World {
     }
 
     private func coverContents(of message: NodeMessage) {
-        guard let kind = message.kind, case .membership(let membership) = message else { return }
+        guard case .membership(let membership) = message, let kind = membership.body.kind else { return }
         coverage.reach(.message(kind))
         for update in membership.updates { coverage.reach(.update(update.kind)) }
         if case .verdict(_, let verdict) = membership.body { coverage.reach(.verdict(verdict)) }

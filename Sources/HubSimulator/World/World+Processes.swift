@@ -30,7 +30,7 @@ extension World {
         node.connections = Connections()
         makeMachines(of: node)
         trace.begin(.process, 1, at: now, seat: seat)
-        trace.bytes.u64(node.incarnation.rawValue)
+        trace.add(node.incarnation.rawValue)
         report(seat, "process: starts as \(node.incarnation)")
         disturb(until: now)
         if seat < plan.firstTwin { troubledUntil = max(troubledUntil, now) }
@@ -223,9 +223,8 @@ extension World {
 
     private func handle(_ event: NodeEvent, by node: SimulatedNode, at instant: Instant) {
         coreEvents += 1
-        coverage.reach(.event(event.kind))
-        trace.begin(.event, event.kind.rawValue, at: now, seat: node.seat)
-        trace.bytes.traced(event)
+        let kind = trace.record(.event, event, at: now, seat: node.seat)
+        coverage.reach(.event(kind))
         report(node.seat, "< \(event.words)")
         judge.will(event, node, at: now)
         if let meddler {
@@ -242,7 +241,7 @@ extension World {
         if case .frame(let bytes, _, _) = event {
             coreEvents += 1
             trace.begin(.resident, 0, at: now, seat: node.seat)
-            trace.bytes.raw(bytes)
+            trace.add(bytes)
         }
         feed(node) { $0.handle(event, at: node.clock.instant(at: now), into: &$1) }
     }
@@ -275,11 +274,11 @@ extension World {
         switch order {
         case .send(let bytes, let peer):
             trace.begin(.order, 1, at: now, seat: node.seat)
-            trace.bytes.raw(bytes)
+            trace.add(bytes)
             if let wire = node.connections[peer] { stream(.frame(bytes), from: wire) }
         case .tell(let bytes, let peer):
             trace.begin(.order, 2, at: now, seat: node.seat)
-            trace.bytes.raw(bytes)
+            trace.add(bytes)
             guard let wire = node.connections[peer] else { return }
             messagesSent += 1
             bytesSent += UInt64(bytes.count)

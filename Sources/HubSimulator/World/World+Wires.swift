@@ -38,7 +38,7 @@ extension World {
 
     // MARK: - Dialing
 
-    /// Dials through the node at an address. In every fifth world nodes refuse that, as an earlier release does.
+    /// Dials through the node at an address. In every fifth world nodes refuse that.
     func dial(_ id: LinkID, _ peer: NodeName, through address: PeerAddress, from dialer: SimulatedNode) {
         guard plan.seed % 5 != 4, let seat = seats(at: address), nodes[seat].isRunning,
             let onward = nodes[seat].links.onwardAddress(of: peer, for: dialer.name)
