@@ -219,9 +219,8 @@ extension Gateway.Processes {
 
     /// The key that the process sees. None of its parts has a space, so no two users can make the same one.
     private static func key(of call: Wire.Call, from caller: Gateway.Caller) throws(GatewayFault) -> (String, Date) {
-        guard let key = call.key, key.isWord(atMost: GatewayLimits.keyBytes), let birth = call.born, birth >= 0 else {
-            throw .bad
-        }
+        let key = try GatewayFault.word(call.key, in: "key")
+        guard let birth = call.born, birth >= 0 else { throw .wrong("born", needs: "the milliseconds since 1970") }
         let born = Date(timeIntervalSince1970: Double(birth) / 1_000)
         // Once the process had dropped a key from the future, everybody's keys would count as expired.
         guard born.timeIntervalSinceNow <= GatewayLimits.skewSeconds else {

@@ -92,9 +92,10 @@ extension Gateway {
         let batch = try SignalBatch.$decoding.withValue(decoding) {
             try GatewayFault.bad.unless { try Wire.decode(SignalBatch.self, in: json) }
         }
-        guard (1...ClientLimits.signalsInBatch).contains(batch.signals.count),
-            batch.client.isWord(atMost: GatewayLimits.keyBytes)
-        else { throw GatewayFault.bad }
+        guard (1...ClientLimits.signalsInBatch).contains(batch.signals.count) else {
+            throw GatewayFault.wrong("signals", needs: "1 to \(ClientLimits.signalsInBatch) entries")
+        }
+        _ = try GatewayFault.word(batch.client, in: "client")
         try check(batch.user, is: caller)
         var reached: [SignalBatch.Address: Result<any HubProcess, any Error>] = [:]
         var codes: [String?] = []

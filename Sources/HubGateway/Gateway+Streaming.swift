@@ -14,9 +14,10 @@ extension Gateway {
     func stream(_ request: Request, from caller: Caller) async throws -> Response {
         let json = try await body(of: request)
         let wanted = try GatewayFault.bad.unless { try Wire.decode(Wire.Stream.self, in: json) }
-        guard (1...ClientLimits.feedsInStream).contains(wanted.follow.count),
-            case let name = wanted.stream ?? UUID().uuidString, name.isWord(atMost: GatewayLimits.keyBytes)
-        else { throw GatewayFault.bad }
+        guard (1...ClientLimits.feedsInStream).contains(wanted.follow.count) else {
+            throw GatewayFault.wrong("follow", needs: "1 to \(ClientLimits.feedsInStream) entries")
+        }
+        let name = try GatewayFault.word(wanted.stream ?? UUID().uuidString, in: "stream")
         try check(wanted.user, is: caller)
         let stream = OpenStream(limits)
         do {

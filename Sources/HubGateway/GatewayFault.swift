@@ -46,6 +46,17 @@ struct GatewayFault: Error {
         return fault
     }
 
+    /// A request whose property is missing, or has a value that is not allowed.
+    static func wrong(_ property: String, needs: String) -> Self {
+        bad.with(Mistake(why: "it needs \(needs)", property: property))
+    }
+
+    /// Returns a key or a name that the client has chosen, if it is a valid one.
+    static func word(_ text: String?, in property: String) throws(Self) -> String {
+        if let text, text.isWord(atMost: GatewayLimits.keyBytes) { return text }
+        throw wrong(property, needs: "1 to \(GatewayLimits.keyBytes) ASCII characters without spaces")
+    }
+
     /// Decodes a part of a request, and throws this fault with the property that is wrong.
     func unless<Value>(_ decode: () throws -> Value) throws(Self) -> Value {
         do {

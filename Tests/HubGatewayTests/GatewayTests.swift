@@ -61,9 +61,14 @@ struct GatewayTests {
         try await Site.run { site throws in
             let (bad, long) = (fault(400, "badRequest"), String(repeating: "x", count: 141))
             let deep = String(repeating: "[", count: 32) + String(repeating: "]", count: 32)
+            func wrong(_ property: String, name: String = "'name':'add',") -> String {
+                bad.replacing("'outcome'", with: "\(name)'outcome'")
+                    .replacing("'retry'", with: "'property':'\(property)','retry'")
+            }
             let bodies: [(String, String)] = [
-                ("", bad), (add(deep), bad), (add(key: "a b"), bad), (add(key: long), bad),
-                ("{'name':'add','id':'pad','input':'a'}", bad),
+                ("", bad), (add(deep), bad), (add(key: "a b"), wrong("key")), (add(key: long), wrong("key")),
+                ("{'name':'add','id':'pad','input':'a'}", wrong("key")),
+                ("{'name':'add','id':'pad','input':'a','key':'k'}", wrong("born")),
                 (add(to: long), fault(400, "invalidName")), (add(to: #"a\n"#), fault(400, "invalidName")),
                 (add(to: ""), fault(400, "invalidName")), (add(ahead: 3_600_000), fault(400, "tooEarly", retry: true)),
                 (add(String(repeating: "1", count: 65_536)), fault(413, "tooLarge")),
@@ -77,7 +82,7 @@ struct GatewayTests {
             ]
             for (user, answer) in users { #expect(try await site.post(add(), as: user) == answer) }
             let feeds = Array(repeating: "{'name':'text','id':'pad'}", count: 65).joined(separator: ",")
-            #expect(try await site.post("{'follow':[\(feeds)]}", to: "stream") == bad)
+            #expect(try await site.post("{'follow':[\(feeds)]}", to: "stream") == wrong("follow", name: ""))
             try await Watcher("pad", site.client("eve")).shows(" forbidden")
 
             var form = URLRequest(url: site.url.appending(path: "v1/call"))
