@@ -1027,7 +1027,7 @@ paths:
                 type: object
                 required: [earlier]
                 properties:
-                  earlier: {type: array, items: {type: string}, description: The members whose release cannot take part}
+                  earlier: {type: array, items: {type: string}, description: Always empty}
         default: {$ref: "#/components/responses/Fault"}
   /v1/backup/close:
     parameters:
@@ -1049,7 +1049,7 @@ paths:
                 restore: {$ref: "#/components/schemas/Run"}
                 only: {anyOf: [{$ref: "#/components/schemas/ID"}, {type: "null"}]}
                 ids: {type: [array, "null"], minItems: 1, maxItems: 1000, items: {$ref: "#/components/schemas/ID"}, description: The processes to close beside `only`}
-                removesOthers: {type: [boolean, "null"], description: Fail if a member runs an earlier release}
+                removesOthers: {type: [boolean, "null"], description: Has no effect on this step}
       responses:
         "200":
           description: It was done
@@ -1060,7 +1060,7 @@ paths:
                 required: [wasClosed, earlier]
                 properties:
                   wasClosed: {type: boolean, description: Whether a restore was unfinished}
-                  earlier: {type: array, items: {type: string}, description: The members whose release cannot take part}
+                  earlier: {type: array, items: {type: string}, description: Always empty}
         default: {$ref: "#/components/responses/Fault"}
   /v1/backup/clear:
     parameters:

@@ -56,7 +56,7 @@ package struct StoresAnswer: Codable, Sendable {
 }
 
 package struct HoldAnswer: Codable, Sendable {
-    /// The members of an earlier release, which do not take part.
+    /// The members that run 1.0, and so do not take part. Only a node of 1.1 or 1.2 can have any.
     package var earlier: [String]
 }
 

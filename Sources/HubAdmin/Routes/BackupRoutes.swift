@@ -71,8 +71,8 @@ struct BackupRoutes: Sendable {
                 guard let step = PauseStep(rawValue: body.step) else {
                     throw AdminFault.bad("\"step\" must be one of begin, renew, end")
                 }
-                let earlier = try await hub.backupSite.pauseDeliveries(step, of: hub.id, for: Self.run(body.backup))
-                return .json(HoldAnswer(earlier: earlier.map(\.rawValue)))
+                try await hub.backupSite.pauseDeliveries(step, of: hub.id, for: Self.run(body.backup))
+                return .json(HoldAnswer(earlier: []))
             },
             .post("/v1/backup/close", query: ["hub"]) { request in
                 let (hub, body) = (try hub(of: request), try await request.body(Close.self))
@@ -81,9 +81,7 @@ struct BackupRoutes: Sendable {
                 var options = RestoreOptions(only: only, removesOthers: body.removesOthers ?? false)
                 options.ids = body.ids.map { Set($0.map { ChildID($0) }) }
                 let closing = try await hub.backupSite.close(hub.id, for: Self.run(body.restore), options)
-                return .json(
-                    CloseAnswer(wasClosed: closing?.wasClosed ?? false, earlier: closing?.earlier.map(\.rawValue) ?? [])
-                )
+                return .json(CloseAnswer(wasClosed: closing.wasClosed, earlier: []))
             },
             .post("/v1/backup/clear", query: ["hub"]) { request in
                 let (hub, body) = (try hub(of: request), try await request.body(Clear.self))

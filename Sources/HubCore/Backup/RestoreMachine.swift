@@ -21,26 +21,23 @@ package struct RestoreMachine: Sendable {
         case findReceivers
         /// Save the states, with the sends given up that may have arrived. Sleepers lack their due times. → record
         case save
-        /// Record those that do not sleep as desired, in the stores only. → release, open
+        /// Record those that do not sleep as desired, in the stores only. → release
         case record
-        /// Give the sleepers their due times. → open, unless it has come after that
+        /// Give the sleepers their due times. → open
         case release
-        /// Start what is recorded, and let callers in. → release, unless it has come after that
+        /// Start what is recorded, and let callers in.
         case open
     }
 
     package enum Answer: Sendable {
         case done
-        /// A member of an earlier release stays open.
-        case closed(onAllMembers: Bool)
         case stopped(Int)
     }
 
     /// `nil` once the restore is complete.
     package private(set) var step: Step?
     private let existing: Existing
-    /// `nil` until the hubs are closed.
-    private var areAllClosed: Bool?
+    private var isClosed = false
     private var stopRounds = 0
 
     package init(_ existing: Existing) {
@@ -54,10 +51,8 @@ package struct RestoreMachine: Sendable {
     }
 
     package mutating func heard(_ answer: Answer) {
-        switch answer {
-        case .done: break
-        case .closed(let onAllMembers): areAllClosed = onAllMembers
-        case .stopped(let count):
+        if step == .close { isClosed = true }
+        if case .stopped(let count) = answer {
             stopRounds += 1
             // A process that is not stopped yet may start one that is.
             if count > 0, stopRounds < Limits.restoreStopRounds { return }
@@ -67,7 +62,7 @@ package struct RestoreMachine: Sendable {
 
     private func next(after step: Step) -> Step? {
         switch (step, existing) {
-        case (.checkVacant, _): areAllClosed == nil ? .close : .findReceivers
+        case (.checkVacant, _): isClosed ? .findReceivers : .close
         // A caller may have started one since the first look.
         case (.close, .refuse): .checkVacant
         case (.close, .removeAll): .clear
@@ -75,10 +70,9 @@ package struct RestoreMachine: Sendable {
         case (.close, .keep), (.stop, _): .findReceivers
         case (.findReceivers, _): .save
         case (.save, _): .record
-        // A member that is not closed wakes a sleeper as soon as that has its due time.
-        case (.record, _): areAllClosed == true ? .release : .open
-        case (.release, _): areAllClosed == true ? .open : nil
-        case (.open, _): areAllClosed == true ? nil : .release
+        case (.record, _): .release
+        case (.release, _): .open
+        case (.open, _): nil
         }
     }
 }

@@ -12,7 +12,7 @@ extension HubContext {
     mutating func send(_ message: OperationMessage, to node: NodeName) {
         if node == self.node {
             enqueue(.operation(message), from: node, nil)
-        } else if case .asked(let request) = message, request.isSpeculative, !registry.takesSpeculativeStarts(node),
+        } else if case .asked(let request) = message, request.isSpeculative, !registry.hasSummary(from: node),
             case .start(let items, _) = request.work
         {
             let answers = items.map { ItemAnswer(place: $0.place, result: .decided(.failed(.unknown), stamp: .zero)) }

@@ -37,6 +37,8 @@ package struct Handshake: Equatable, Sendable {
         case offer(Greeting)
         /// Send the refusal, then close.
         case refuse(HandshakeRefusal.Reason)
+        /// The hello is valid, but its release is too old. Refuse it with `protocolVersion`, which every release knows.
+        case unsupportedRelease
     }
 
     private var identity: NodeIdentity
@@ -55,7 +57,6 @@ package struct Handshake: Equatable, Sendable {
     package var ownIncarnation: Incarnation { identity.incarnation }
     /// The port advertised to the peer, or 0 if this node does not listen.
     package var ownPort: UInt16 { identity.port }
-    package var ownFeatures: Features { identity.features }
 
     /// Updates the incarnation before the dialer's hello is sent. The node may have renewed while the dial was pending.
     package mutating func become(_ incarnation: Incarnation) {
@@ -87,6 +88,10 @@ package struct Handshake: Equatable, Sendable {
     package mutating func received(_ hello: Hello) -> Verdict {
         guard state == .listening || state == .greeted else { return end(.garbage) }
         if let reason = fault(in: hello) { return end(reason) }
+        guard hello.features.isSuperset(of: identity.features.intersection(.required)) else {
+            state = .over
+            return .unsupportedRelease
+        }
         let greeting = Greeting(
             node: hello.node, incarnation: hello.incarnation, lane: lane(of: hello),
             features: identity.features.intersection(hello.features),

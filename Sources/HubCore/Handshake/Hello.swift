@@ -59,8 +59,7 @@ package struct Features: OptionSet, Hashable, Sendable {
     package let rawValue: UInt64
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 
-    /// In a dialer's hello: the listener is to pass the rest of the connection on to the destination. A release without
-    /// relays refuses that as a wrong destination.
+    /// In a dialer's hello: the listener is to pass the rest of the connection on to the destination.
     package static let asksForRelay = Features(rawValue: 1 << 62)
     /// The node runs system processes, and hands over the debts of processes that are stopped.
     package static let systemProcesses = Features(rawValue: 1 << 4)
@@ -74,6 +73,9 @@ package struct Features: OptionSet, Hashable, Sendable {
     package static let largeResults = Features(rawValue: 1 << 10)
     /// The node takes signals and the output of activities.
     package static let signals = Features(rawValue: 1 << 11)
+
+    /// What every release since 1.1 announces. A node that has these features refuses a peer that lacks them.
+    package static let required: Features = [.systemProcesses, .batchedCopies]
 }
 
 /// What a connection is for.

@@ -18,8 +18,8 @@ package enum HubEvent: Equatable, Sendable {
     case drainAsked(deadline: Duration)
     /// Drain the node without leaving, and report by the deadline. The remaining children keep running.
     case emptyAsked(deadline: Duration)
-    /// Which release a peer runs; `nil` for this one or a later one. Arrives before the peer's messages.
-    case releaseSeen(NodeName, OlderRelease?)
+    /// Whether a peer runs release 1.1. Arrives before the peer's messages.
+    case releaseSeen(NodeName, isOlder: Bool)
     indirect case restoreMarked(RestoreMark)
     /// Treat the current members as the whole cluster.
     case clusterSizeReset

@@ -41,7 +41,7 @@ extension HubMachine {
             child.phase == .active, child.move == nil, child.deferral == nil, !child.isSuspended, !child.isMerging,
             !child.isStateOnly, child.epoch.stamp >= hub.runBegan, hub.registry.exposure(of: slot) == .unlisted,
             hub.owner(of: slot).map({ $0 != hub.node }) == true, hub.registry.desired(of: slot) == .running,
-            hub.acts, !hub.isHalted, !hub.keepsChildren, !hub.registry.needsAllListed,
+            hub.acts, !hub.isHalted, !hub.keepsChildren,
             hub.settings.migration is HotSwap || hub.settings.migration is ColdSwap,
             let kind = hub.registry.kind(of: slot), hub.settings.unlisted.contains(kind),
             !hub.registry.hasForeignCopy(slot), !hub.decided.isWatched(slot), hub.ban(of: slot) == nil,

@@ -105,7 +105,7 @@ extension HubMachine {
         for member in view.members where member.name != hub.node && hub.registry.hasShare(member.incarnation) != false {
             others[member.name] = member.incarnation
         }
-        let share = hub.registry.needsAllListed ? .empty : hub.share
+        let share = hub.share
         hub.shares.see(
             share, members: Set(view.members.map(\.name)), others: others, fresh: hub.registry.mint(at: hub.now))
         listing.isExchanging = true

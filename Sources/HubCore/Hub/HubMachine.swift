@@ -154,8 +154,8 @@ package struct HubMachine: Machine, Equatable {
             forgive(child, withKind: true)
             requests.ask(id, .change(ChangeItem(restarting: child)), deadline: deadline, &hub)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
-        case .releaseSeen(let node, let release):
-            guard hub.older.see(node, release), isBorn else { break }
+        case .releaseSeen(let node, let isOlder):
+            guard hub.older.see(node, isOlder: isOlder), isBorn else { break }
             compareMembers()
             beginSweep()
         case .restoreMarked(let mark): hub.restore = mark

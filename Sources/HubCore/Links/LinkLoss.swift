@@ -32,7 +32,7 @@ package enum LinkLoss: Hashable, Sendable {
     case late
     /// This node refused the peer.
     case refused(HandshakeRefusal.Reason)
-    /// The peer did not show that it runs one of the two releases before this one, or a later one.
+    /// The peer runs a release that is older than the two before this one.
     case unsupportedRelease
     /// The peer refused this node.
     case refusedByPeer(HandshakeRefusal)
@@ -94,7 +94,7 @@ extension LinkLoss: CustomStringConvertible {
         case .late: "the handshake took too long"
         case .refused(let reason): "refused the peer: \(reason.words)"
         case .unsupportedRelease:
-            "refused the peer: unless it is stalled, it runs a release before 1.0; upgrade it to 1.0 or 1.1 first"
+            "refused the peer: it runs a release before 1.1; upgrade it to 1.1 or 1.2 first"
         case .refusedByPeer(let refusal): "the peer refused: \(refusal.reason.words)"
         case .untrusted(let fault): "the peer is not trusted: \(fault)"
         case .untrustedByPeer(let fault): "the peer does not trust this node: \(fault)"

@@ -39,10 +39,7 @@ extension Registry {
     /// Records whether the peer relays changes. Usually all members do, or none.
     mutating func heard(_ summary: Summary, from place: Int) {
         let passesOn = summary.passesOn
-        peers[place].answersSearches = summary.answersSearches
-        (peers[place].takesSpeculativeStarts, peers[place].hasShare) = (
-            summary.takesSpeculativeStarts, summary.hasShare
-        )
+        peers[place].hasShare = summary.hasShare
         if settings.passesOn, (peers[place].passesOn ?? true) != passesOn { (needsChoice, hasNews) = (true, true) }
         peers[place].passesOn = passesOn
     }

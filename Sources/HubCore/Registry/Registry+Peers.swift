@@ -60,6 +60,14 @@ extension Registry {
         for place in peers.indices { restart(place, at: now) }
     }
 
+    var otherMembers: [NodeName] { peers.indices.filter { peers[$0].isMember }.map { peers[$0].name } }
+
+    /// Whether each known incarnation of the node has sent its first summary.
+    func hasSummary(from name: NodeName) -> Bool {
+        let named = peers.indices.filter { peers[$0].name == name }
+        return !named.isEmpty && named.allSatisfy { peers[$0].hasShare != nil }
+    }
+
     /// Whether the member holds the entry written at `mark`, or a newer one.
     @inline(__always)
     package func holds(_ name: NodeName, _ mark: DesiredMark) -> Bool {

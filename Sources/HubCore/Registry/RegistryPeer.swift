@@ -32,10 +32,7 @@ struct RegistryPeer: Equatable, Sendable {
 
     /// Whether the peer gossips, or `nil` until it has reported that.
     var passesOn: Bool?
-    /// Assumed until the peer's first summary.
-    var answersSearches = true
     /// `nil` until its first summary.
-    var takesSpeculativeStarts: Bool?
     var hasShare: Bool?
     /// Whether the strategy lists the peer as a recipient of this node.
     var isRecipient = false

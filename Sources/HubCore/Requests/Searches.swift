@@ -81,7 +81,7 @@ struct Searches: Equatable, Sendable {
         rounds[number] = round
         hub.budget -= round.searches.count
         let children = round.searches.compactMap(\.child)
-        for peer in hub.registry.searchedMembers where !round.answered.contains(peer) {
+        for peer in hub.registry.otherMembers where !round.answered.contains(peer) {
             hub.step.send(.sought(number, children), to: peer)
         }
         hub.due.add(.search(number), at: hub.now.advanced(by: Limits.searchRound))
@@ -90,7 +90,7 @@ struct Searches: Equatable, Sendable {
     /// - Parameter isLate: whether a majority is enough. A start that is not acknowledged yet may be on one member only.
     private mutating func judge(_ number: UInt64, isLate: Bool, _ hub: inout HubContext) {
         judgeRollCalls(number, &hub)
-        guard var round = rounds[number], isLate || hub.registry.searchedMembers.allSatisfy(round.answered.contains)
+        guard var round = rounds[number], isLate || hub.registry.otherMembers.allSatisfy(round.answered.contains)
         else { return }
         let doubt = doubt(about: round, &hub)
         hub.budget -= round.searches.count
@@ -136,7 +136,7 @@ struct Searches: Equatable, Sendable {
         let members = hub.otherMembers + 1
         let size = members + silent.values.count { since in patience.map { since.duration(to: now) < $0 } ?? true }
         if members * 2 <= size { return .silent }
-        let unheard = hub.registry.searchedMembers.count { !round.answered.contains($0) }
+        let unheard = hub.registry.otherMembers.count { !round.answered.contains($0) }
         return (members - unheard) * 2 > size ? nil : .noMajority
     }
 

@@ -97,7 +97,6 @@ extension HostedHub {
         case .close:
             world.restores.mark = restore.mark
             for entry in restore.entries { world.restores.restored[entry.child] = nil }
-            return heard(.closed(onAllMembers: true), of: restore)
         case .stop: return stop(restore.entries.map(\.child)[...], for: restore, stopped: 0)
         case .findReceivers:
             for entry in restore.entries { restore.sends.add(outbox: entry.copy.state.outbox) }

@@ -79,6 +79,7 @@ extension World {
                 let host = self[wire.other].map { nodes[$0.seat].address.host }
                 perform(node.links.offered(end.id, greeting, from: host, at: node.clock.instant(at: now)), by: node)
             case .refuse(let reason)?: refuse(wire, reason)
+            case .unsupportedRelease?: refuse(wire, .protocolVersion)
             case nil: break
             }
         case (.refusal, _):

@@ -41,9 +41,7 @@ extension LinkHandler {
         finishHandshake()
         lane = greeting.lane
         becomeFast()
-        if needsReleaseCheck(greeting) {
-            beginReleaseCheck(greeting)
-        } else if lane == .main {
+        if lane == .main {
             openMain(greeting)
         } else {
             openBulk(greeting)
@@ -53,7 +51,7 @@ extension LinkHandler {
 
     /// Pings the peer to check that it is alive.
     func challengePeer() {
-        guard phase == .up || phase == .answered || phase == .checking else { return }
+        guard phase == .up || phase == .answered else { return }
         challenge = ping()
     }
 
@@ -90,7 +88,7 @@ extension LinkHandler {
         if lane == .bulk { try? options?.setOption(.maxMessagesPerRead, value: 1) }
     }
 
-    func openMain(_ greeting: Greeting) {
+    private func openMain(_ greeting: Greeting) {
         guard let context else { return }
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         let loop = context.eventLoop

@@ -110,13 +110,9 @@ extension LinkHandler {
         do {
             var reader = frame.reader
             switch (frame.type, phase) {
-            case (.ping, .checking): pong(frame)
-            case (.pong, .checking): ponged(frame)
-            case (.goodbye, .checking): end(.goodbye)
             case (.hello, .greeting): offered(try Hello(from: &reader))
             case (.refusal, _): refused(try RefusalEnvelope(from: &reader))
             case (.hello, _): end(.garbage("a second hello"), telling: .garbage)
-            case (_, .checking): holdForReleaseCheck(frame)
             case (_, .answered):
                 phase = .confirming
                 pause()
@@ -136,6 +132,9 @@ extension LinkHandler {
             let isNameWrong = reason == .wrongCertificateName
             let names = TrustDiagnosis.names(of: tls?.peerCertificate)
             end(isNameWrong ? .untrusted(.wrongName(names)) : .refused(reason), telling: reason)
+        case .unsupportedRelease:
+            remote.node = hello.node
+            end(.unsupportedRelease, telling: .protocolVersion)
         case .offer(let greeting):
             phase = .offered
             lane = greeting.lane

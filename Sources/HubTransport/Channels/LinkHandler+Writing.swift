@@ -6,7 +6,7 @@ internal import NIOCore
 extension LinkHandler {
     /// Writes queued frames one slice at a time, because control frames cannot overtake bytes in the channel.
     func drain() {
-        guard phase == .up || phase == .answered || phase == .checking, let context else { return }
+        guard phase == .up || phase == .answered, let context else { return }
         if drainLittle(context) { return }
         var turns = 0
         // Yield to the loop's other connections after a few slices, or after each slice of a bulk transfer.

@@ -19,14 +19,12 @@ final class LinkHandler: ChannelInboundHandler {
         case opening
         /// Waits for a hello. → `offered`, `ended`
         case greeting
-        /// Waits for the link state machine; reading is paused. → `answered`, `checking`, `up`, `ended`
+        /// Waits for the link state machine; reading is paused. → `answered`, `up`, `ended`
         case offered
         /// The listener has sent its hello. → `confirming`, `ended`
         case answered
-        /// The dialer confirmed; reading is paused until the link state machine admits it. → `checking`, `up`, `ended`
+        /// The dialer confirmed; reading is paused until the link state machine admits it. → `up`, `ended`
         case confirming
-        /// Waits for the peer to pass the ``ReleaseCheck``. → `up`, `ended`
-        case checking
         /// Admitted. → `ended`
         case up
         /// Closed; no more frames are delivered.
@@ -83,7 +81,6 @@ final class LinkHandler: ChannelInboundHandler {
     @exclusivity(unchecked) var heartbeat: Heartbeat
     var pings: UInt64 = 0
     var challenge: UInt64?
-    var releaseCheck: ReleaseCheck?
     var deadline: Scheduled<Void>?
     private var unfinished: UnfinishedCount?
     var nextBeat: Scheduled<Void>?
@@ -156,13 +153,12 @@ extension LinkHandler {
         let loss = isDraining ? .shutdown : loss
         let wasUp = phase == .up
         // A refusal cannot be sent before TLS is established; the write would only be buffered.
-        let reasonToSend = wasUp || phase == .opening || phase == .checking ? nil : reason
+        let reasonToSend = wasUp || phase == .opening ? nil : reason
         phase = .ended
         handshake.stop()
         finishHandshake()
         nextBeat?.cancel()
         inbox = ByteBuffer()
-        releaseCheck = nil
         writes = WriteQueue()
         giveUpQueue(loss, wasUp: wasUp)
         host.closed(id, remote, loss, wasUp: wasUp)

@@ -6,7 +6,6 @@ internal import NIOCore
 /// Receives the events of connection handlers, and responds by sending them commands.
 protocol LinkHost: AnyObject, Sendable {
     var receiver: any TransportReceiver { get }
-    var checkedPeers: CheckedPeers { get }
     /// A dialed connection is established, including TLS if it is enabled.
     func established(_ id: LinkID, by handler: NIOLoopBound<LinkHandler>)
     /// The peer's hello is valid.

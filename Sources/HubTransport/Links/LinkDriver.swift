@@ -33,7 +33,6 @@ final class LinkDriver: Sendable {
     let identity: Mutex<NodeIdentity>
     let lastAccepted = Atomic<UInt64>(0)
     let unfinished = UnfinishedCount()
-    let checkedPeers = CheckedPeers()
     private let state: NIOLoopBoundBox<State>
 
     init(settings: TransportSettings, receiver: any TransportReceiver) {

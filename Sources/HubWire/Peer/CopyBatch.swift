@@ -2,17 +2,15 @@
 
 package import HubCore
 
-/// Replication messages for one peer, which share frames if that has ``Features/batchedCopies``.
+/// Replication messages for one peer, which share a frame.
 ///
 /// Such a frame has several ``HubMessage/copy(_:)`` behind its envelope, one after another.
 package struct CopyBatch: Sendable {
     private var messages = ByteWriter(capacity: 1_024)
-    /// Where each message ends.
-    private var ends: [Int] = []
+    package private(set) var count = 0
 
     package init() {}
 
-    package var count: Int { ends.count }
     /// Whether it should leave now, so that a frame stays small.
     package var isFull: Bool { messages.count >= Limits.smallStateBytes }
 
@@ -25,18 +23,14 @@ package struct CopyBatch: Sendable {
             messages.truncate(to: start)
             return false
         }
-        ends.append(messages.count)
+        count += 1
         return true
     }
 
-    package func write(of hub: HubID, for features: Features, into writer: inout ByteWriter) throws(WireFault) {
-        var start = 0
-        for end in ends.suffix(features.contains(.batchedCopies) ? 1 : count) {
-            try writer.frame(.machine, stream: 0) { writer throws(WireFault) in
-                try MachineEnvelope(.hub(hub)).encode(into: &writer)
-                writer.bytes += messages.bytes[start..<end]
-            }
-            start = end
+    package func write(of hub: HubID, into writer: inout ByteWriter) throws(WireFault) {
+        try writer.frame(.machine, stream: 0) { writer throws(WireFault) in
+            try MachineEnvelope(.hub(hub)).encode(into: &writer)
+            writer.bytes += messages.bytes
         }
     }
 

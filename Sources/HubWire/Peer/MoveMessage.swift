@@ -43,7 +43,7 @@ extension MoveMessage {
 
     /// Marks a move whose new instance is created in advance.
     private static let hiddenField: UInt64 = 16
-    /// Without this field, nodes of 1.0 and 1.1 hand no record to the sender.
+    /// Without this field, nodes of 1.1 hand no record to the sender.
     private static let recordsField: UInt64 = 17
     private static let ownsStateField: UInt64 = 18
 }

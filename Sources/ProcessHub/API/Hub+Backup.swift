@@ -78,11 +78,11 @@ private struct OwnHub: BackupSite {
         try await hub.runtime.existing(among: ids)
     }
 
-    func pauseDeliveries(_ step: PauseStep, of _: HubID, for backup: UInt64) async throws -> [NodeName] {
+    func pauseDeliveries(_ step: PauseStep, of _: HubID, for backup: UInt64) async throws {
         try await hub.runtime.pauseDeliveries(step, for: backup)
     }
 
-    func close(_: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {
+    func close(_: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
         try await hub.runtime.close(for: restore, options)
     }
 

@@ -115,11 +115,6 @@ extension Hub {
     public func stuckSends(atLeast time: Duration = .seconds(30)) async -> [StuckSend] {
         await withTaskGroup(of: RecordMessage?.self) { group in
             for member in members {
-                // An earlier release would not answer.
-                if runtime.calls.switchboard?.connection(to: member.name)?.features.contains(.systemProcesses) == false
-                {
-                    continue
-                }
                 group.addTask {
                     await self.runtime.handler.records.ask(member.name, within: Limits.pauseLimit * 2) {
                         .stuckAsked(request: $0, time)

@@ -71,10 +71,6 @@ extension Hub {
         guard runtime.hasUnlisted else { return Unlisted() }
         return await withTaskGroup(of: (NodeName, UnlistedQuery.Page?).self) { group in
             for name in members.map(\.name) where name != node.name && name == member ?? name {
-                // A release without system processes has no entities either.
-                if node.calls.switchboard?.connection(to: name)?.features.contains(.systemProcesses) == false {
-                    continue
-                }
                 group.addTask {
                     (
                         name,

@@ -9,13 +9,9 @@ package typealias PauseStep = DeliveryLeases.Step
 package protocol BackupSite: Sendable {
     func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage
     func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID]
-    /// - Returns: the members of an earlier release, which go on delivering.
-    @discardableResult
-    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName]
+    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws
     /// Keeps callers and senders out.
-    ///
-    /// - Returns: `nil` if the node runs an earlier release, which has neither this nor `clear` and `open`.
-    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing?
+    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing
     /// Compares processes with those that the hub has.
     ///
     /// - Parameter restore: the one that has closed the hub, to set aside the states that differ; `nil` for a preview.
@@ -39,13 +35,8 @@ package protocol BackupSite: Sendable {
 package struct Closing: Sendable {
     /// Whether the restore has taken over from an unfinished one.
     package let wasClosed: Bool
-    /// The members of an earlier release, which stay open.
-    package let earlier: [NodeName]
 
-    package init(wasClosed: Bool, earlier: [NodeName]) {
-        self.wasClosed = wasClosed
-        self.earlier = earlier
-    }
+    package init(wasClosed: Bool) { self.wasClosed = wasClosed }
 }
 
 package struct BackupPage: Sendable {
@@ -108,7 +99,7 @@ package enum Backup {
 
         /// In a task of its own, so that a cancelled backup lets go at once too.
         func end() async {
-            await Task { for hub in hubs { _ = try? await site.pauseDeliveries(.end, of: hub, for: id) } }.value
+            await Task { for hub in hubs { try? await site.pauseDeliveries(.end, of: hub, for: id) } }.value
         }
     }
 

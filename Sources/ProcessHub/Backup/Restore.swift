@@ -13,7 +13,7 @@ package enum RestoreStep: String, CaseIterable, Sendable {
     case save
     /// Record those that do not sleep as desired, in the stores only.
     case record
-    /// Start all that are recorded. Opening a closed hub does that too.
+    /// Start all that are recorded. Only a client that has not closed the hub needs it.
     case start
     /// Give the dormant states their due times.
     case release
@@ -130,13 +130,9 @@ final class Restore {
                 if let first = taken.first { throw HubError(existing: first, in: name) }
             }
         case .close:
-            for name in hubs {
-                closed[name] = try await site.close(name, for: id, options)
-                if options.removesOthers, closed[name] == nil { throw HubError(cannotRemoveWith: "the node") }
-            }
+            for name in hubs { closed[name] = try await site.close(name, for: id, options) }
             // In this step, a failure opens the hubs again.
-            if options.existing == .overwrite, closed.count == hubs.count { try await setAside(in: hubs) }
-            return .closed(onAllMembers: hubs.allSatisfy { closed[$0]?.earlier.isEmpty == true })
+            if options.existing == .overwrite { try await setAside(in: hubs) }
         case .clear: for name in hubs { try await clear(name) }
         case .stop:
             var stopped = 0
@@ -152,7 +148,7 @@ final class Restore {
             try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
         case .release where hasDormant:
             try await pass(0.9...1) { try await take(.release, $1.filter(\.isDormant), in: $0) }
-        case .open: for name in hubs { try await open(name) }
+        case .open: for name in hubs { try await site.open(name, after: id) }
         case .findReceivers, .record, .release: break
         }
         return .done
@@ -204,14 +200,6 @@ final class Restore {
             }
             last = page.next
         } while last ?? end < end
-    }
-
-    private func open(_ hub: HubID) async throws {
-        if closed.removeValue(forKey: hub) != nil {
-            try await site.open(hub, after: id)
-        } else if starting.contains(hub) {
-            _ = try await site.restore(.start, [], into: hub, options.existing, as: nil)
-        }
     }
 
     private func claim(on hub: HubID) -> UInt64? { closed[hub] == nil ? nil : id }

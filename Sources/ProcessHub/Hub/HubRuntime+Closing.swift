@@ -11,8 +11,7 @@ extension HubRuntime {
     func close(for restore: UInt64, _ options: RestoreOptions) async throws(HubError) -> Closing {
         try options.validate()
         try await checkWritable()
-        let earlier = try await spread(nil)
-        if options.removesOthers, let node = earlier.first { throw HubError(cannotRemoveWith: "node \(node)") }
+        try await spread(nil)
         let last = deliveries.mark
         guard let mark = last.closed(by: restore, only: options.chosen, at: Clock.wallMilliseconds()) else {
             throw HubError(restoring: id)
@@ -23,8 +22,7 @@ extension HubRuntime {
             if last.phase == .open { adopt(mark.advanced(to: .open)) }
             throw error
         }
-        warn(of: earlier, "keep callers away until the restore has ended: some members cannot")
-        return Closing(wasClosed: last.phase != .open, earlier: earlier)
+        return Closing(wasClosed: last.phase != .open)
     }
 
     /// - Parameter restore: `nil` for a restore that has not closed the hub.
@@ -57,11 +55,8 @@ extension HubRuntime {
     }
 
     /// Has all members store a mark, and learns theirs.
-    ///
-    /// - Returns: the members of an earlier release.
-    @discardableResult
-    private func spread(_ mark: RestoreMark?) async throws(HubError) -> [NodeName] {
-        let (marks, earlier) = try await askMembers(StoreInquiry(.mark, mark.map { [StoredState($0)] } ?? []))
+    private func spread(_ mark: RestoreMark?) async throws(HubError) {
+        let marks = try await askMembers(StoreInquiry(.mark, mark.map { [StoredState($0)] } ?? []))
         for mark in marks.compactMap(\.restoreMark) { adopt(mark) }
         if let mark, mark.phase == .closed, mark.only?.count ?? 0 > 1,
             marks.compactMap(\.restoreMark).contains(where: mark.isLater)
@@ -69,7 +64,6 @@ extension HubRuntime {
             let why = "a member runs a release that restores only one id at a time: finish the deploy first"
             throw HubError(.refused, why, outcome: .notExecuted)
         }
-        return earlier
     }
 }
 

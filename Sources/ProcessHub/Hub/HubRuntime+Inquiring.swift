@@ -23,19 +23,18 @@ extension HubRuntime {
         }
     }
 
-    /// Asks all members what those of an earlier release do not know. It waits for every one, even if another fails.
+    /// Asks all members, and waits for every one even if another fails. A member whose release lacks the topic adds
+    /// nothing to the result.
     @discardableResult
-    func askMembers(_ question: StoreInquiry) async throws(HubError) -> (answers: [StoredState], earlier: [NodeName]) {
-        typealias MemberStates = (node: NodeName, states: [StoredState]?)
-        let results = await withThrowingTaskGroup(of: MemberStates.self) { group in
-            for node in members.map(\.name) { group.addTask { (node, try await self.askIfKnown(node, question)) } }
-            var results: [Result<MemberStates, any Error>] = []
+    func askMembers(_ question: StoreInquiry) async throws(HubError) -> [StoredState] {
+        let results = await withThrowingTaskGroup(of: [StoredState].self) { group in
+            for node in members.map(\.name) { group.addTask { try await self.askIfKnown(node, question) ?? [] } }
+            var results: [Result<[StoredState], any Error>] = []
             while let result = await group.nextResult() { results.append(result) }
             return results
         }
         do {
-            let replies = try results.map { try $0.get() }
-            return (replies.flatMap { $0.states ?? [] }, replies.filter { $0.states == nil }.map(\.node).sorted())
+            return try results.flatMap { try $0.get() }
         } catch {
             throw error as? HubError ?? HubError(.notStored, "\(error)", outcome: .unknown)
         }

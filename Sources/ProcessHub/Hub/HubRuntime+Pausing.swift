@@ -1,27 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import Logging
 
 // Has every member pause its deliveries for a backup. ``DeliveryLeases`` says why that is enough.
 
 extension HubRuntime {
     var deliveries: DeliveryPause { handler.records.deliveries }
 
-    /// - Returns: the members of an earlier release, which go on delivering.
-    func pauseDeliveries(_ step: DeliveryLeases.Step, for backup: UInt64) async throws(HubError) -> [NodeName] {
+    func pauseDeliveries(_ step: DeliveryLeases.Step, for backup: UInt64) async throws(HubError) {
         _ = try ownStorage
         if step == .begin { try refuseBackupOfTransactions() }
         try await whenInformed()
         let lease = StoredState(child: ChildID(step.rawValue), version: [], value: Array(String(backup).utf8))
         let end = Clock.elapsed().advanced(by: Limits.backupAgreement)
         while true {
-            let (digests, earlier) = try await askMembers(StoreInquiry(.lease, [lease]))
-            if step != .begin { return earlier }
-            if Set(digests.map(\.value)).count == 1 {
-                warn(of: earlier, "a backup may lose or repeat sends: some members cannot hold them back")
-                return earlier
-            }
+            let digests = try await askMembers(StoreInquiry(.lease, [lease]))
+            if step != .begin || Set(digests.map(\.value)).count == 1 { return }
             guard Clock.elapsed() < end, (try? await Task.sleep(for: Limits.storeRetry)) != nil else {
                 throw HubError(.notStored, "the members of hub \(id) are changing", outcome: .notExecuted)
             }
@@ -79,7 +73,7 @@ extension HubRuntime {
             for id in [child, child.heir] {
                 states.append(StoredState(child: id, version: name, value: try await backedUp(id)))
             }
-            guard try await askMembers(StoreInquiry(.pin, states)).earlier.isEmpty else { return }
+            try await askMembers(StoreInquiry(.pin, states))
             try await askMembers(StoreInquiry(.free, [StoredState(child: child, version: name, value: [])]))
         } catch {
             try? await Task.sleep(for: Limits.copyRetry)

@@ -133,7 +133,7 @@ extension HubRuntime {
     func kindsRun(among kinds: Set<ProcessKind>) async -> [ProcessKind]? {
         let question = kinds.map { StoredState(child: "kind", version: [1], value: Array($0.rawValue.utf8)) }
         let answers = await calls.deadlines.within(ObservationLimits.patience) {
-            try await self.askMembers(StoreInquiry(.kinds, question)).answers
+            try await self.askMembers(StoreInquiry(.kinds, question))
         }
         return try? answers?.get().map { ProcessKind(String(decoding: $0.value, as: UTF8.self)) }
     }

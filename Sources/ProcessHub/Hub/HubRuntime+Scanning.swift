@@ -32,7 +32,7 @@ extension HubRuntime {
     /// The entities of a kind in a hub without a store, with their hosts. It asks all members, because this one may
     /// not have heard yet of an entity that has answered a call.
     func awakeEntities(of kind: ProcessKind) async throws(HubError) -> [ChildID: NodeName?] {
-        let known = try await askMembers(StoreInquiry(.entities, about: [ChildID(kind.rawValue)])).answers
+        let known = try await askMembers(StoreInquiry(.entities, about: [ChildID(kind.rawValue)]))
         return Dictionary(known.map { ($0.child, $0) }) { $0.version.lexicographicallyPrecedes($1.version) ? $1 : $0 }
             .mapValues { $0.value.isEmpty ? nil : NodeName(String(decoding: $0.value, as: UTF8.self)) }
     }

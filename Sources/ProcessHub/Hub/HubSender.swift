@@ -151,7 +151,7 @@ final class HubSender: Sendable {
         for next in copies.withLock({ exchange(&$0, with: []) }) where next.batch.count > 0 {
             let connection = calls.switchboard?.connection(to: next.peer)
             let result = connection?.send(next.lane) { writer, _ in
-                (try? next.batch.write(of: hub, for: connection?.features ?? [], into: &writer)) != nil
+                (try? next.batch.write(of: hub, into: &writer)) != nil
             }
             if result != .queued { for _ in 0..<next.batch.count { calls.meters.count(.droppedMessage) } }
         }

@@ -8,9 +8,8 @@ extension HubRuntime {
     /// Tells the machine which release a peer runs.
     func noteRelease(of peer: NodeName, onlyIfOlder: Bool = false) {
         guard let features = calls.switchboard?.connection(to: peer)?.features else { return }
-        let older: OlderRelease? =
-            features.contains(.savedStops) ? nil : features.contains(.systemProcesses) ? .version1Point1 : .version1
-        if older != nil || !onlyIfOlder { driver.post(.releaseSeen(peer, older)) }
+        let isOlder = !features.contains(.savedStops)
+        if isOlder || !onlyIfOlder { driver.post(.releaseSeen(peer, isOlder: isOlder)) }
     }
 
     /// Answers a node of 1.1 that announces a stop. This node saves the stop when the request arrives. But an owner of
@@ -35,9 +34,6 @@ extension HubRuntime {
 }
 
 extension Records {
-    /// Whether no member runs a release without system processes.
-    var allRunSystemProcesses: Bool { callbacks != nil && members(without: .systemProcesses).isEmpty }
-
     /// The members whose releases lack a feature.
     func members(without feature: Features) -> [NodeName] {
         let switchboard = calls.switchboard

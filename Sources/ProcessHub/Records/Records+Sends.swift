@@ -33,7 +33,7 @@ extension Records {
     func report(_ sends: [KeptSend], of child: ChildID, for record: ProcessRecord) async {
         // A dead letter has been reported once, and a call-back tells its sender instead.
         let isHeard = hooks.hears(.sendFailed)
-        let box = child.isSystem || allRunSystemProcesses ? deadLetters(for: child) : nil
+        let box = child.isSystem || callbacks != nil ? deadLetters(for: child) : nil
         for (index, send) in sends.enumerated() where send.then == nil {
             let sender = send.sender ?? child
             log(givenUp: send, of: child, isRateLimited: isHeard)

@@ -7,7 +7,7 @@ internal import Synchronization
 
 extension Records {
     func heir(of child: ChildID) -> SystemTarget? {
-        guard !child.isSystem, keepsStates, allRunSystemProcesses else { return nil }
+        guard !child.isSystem, keepsStates, callbacks != nil else { return nil }
         var start = Child(Heir.self, id: child.heir, child.rawValue)
         if hasStore { start.idle = Limits.heirIdle }
         return SystemTarget(start, of: hub, for: child)

@@ -46,29 +46,10 @@ struct TopCommand: AsyncParsableCommand {
 
     private func look(_ screen: inout Screen) async throws {
         let client = try admin.client()
-        let data: Data
-        do {
-            data = try await client.ask(.GET, ["v1", "overview"])
-        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
-            return try await lookAtOlderNode(client, &screen)
-        }
+        let data = try await client.ask(.GET, ["v1", "overview"])
         if admin.json { return Screen.print(data) }
         let overview = try AdminClient.decode(OverviewAnswer.self, from: data)
         let nodes = TopTable(nodes: overview.nodes, dead: overview.dead, now: overview.time, style: screen.style)
         screen.refresh(screen.fitting(nodes.lines + TroubleTable(overview: overview, style: screen.style).lines))
-    }
-
-    private func lookAtOlderNode(_ client: AdminClient, _ screen: inout Screen) async throws {
-        let nodes = try await client.ask(.GET, ["v1", "nodes"])
-        if admin.json { return Screen.print(nodes) }
-        let failing = try await client.ask(
-            ProcessesAnswer.self, .GET, ["v1", "processes"], query: ["state": "failing", "limit": "10"])
-        var lines = TopTable(nodes: try AdminClient.decode(NodesAnswer.self, from: nodes).nodes, style: screen.style)
-            .lines
-        if failing.total > 0 {
-            lines +=
-                ["", screen.style.red("\(failing.total) failing")] + ProcessTable(failing.processes, screen.style).lines
-        }
-        screen.refresh(lines)
     }
 }

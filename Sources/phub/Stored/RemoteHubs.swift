@@ -66,25 +66,26 @@ final class RemoteHubs: BackupSite {
         return answer.ids.map { ChildID($0) }
     }
 
-    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
+    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws {
         let answer: HoldAnswer? = try await askIfKnown(
             "hold", of: hub, ["step": .string(step.rawValue), "backup": json(backup)])
         if step == .begin {
             warn(ofEarlier: answer?.earlier, "this backup may lose or repeat sends that are under way")
         }
-        return answer?.earlier.map { NodeName($0) } ?? []
     }
 
-    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {
+    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
         let ids = options.chosen?.sorted() ?? []
         var body = ["restore": json(restore), "only": json(ids.first), "removesOthers": .bool(options.removesOthers)]
         // An earlier release refuses this key.
         if ids.count > 1 { body["ids"] = .array(ids.map { json($0) }) }
         let answer: CloseAnswer? = try await askIfKnown("close", of: hub, body)
-        warn(ofEarlier: answer?.earlier, "the restore cannot keep all callers out")
-        guard let answer else { return nil }
+        guard let answer, answer.earlier.isEmpty else {
+            if answer?.wasClosed == false { _ = try await open(hub, after: restore) }
+            throw AdminTarget.Fault(description: "a node runs a release before 1.1: upgrade it, or use its own phub")
+        }
         _ = closed.withLock { $0.insert(hub) }
-        return Closing(wasClosed: answer.wasClosed, earlier: answer.earlier.map { NodeName($0) })
+        return Closing(wasClosed: answer.wasClosed)
     }
 
     func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison? {

@@ -90,7 +90,7 @@ struct UnlistedTests {
     @Test("it is listed for a reader on an older node, and so is its stop")
     func olderReader() throws {
         let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
-        cluster.post(.releaseSeen("a", .version1Point1), to: "b")
+        cluster.post(.releaseSeen("a", isOlder: true), to: "b")
         cluster.post(.followed(id, true), to: "a")
         cluster.run(.seconds(1))
         wake(id, from: "b", in: cluster)

@@ -22,18 +22,16 @@ struct CopyBatchTests {
         }
     }
 
-    @Test("messages share a frame only for a peer that has the feature", arguments: [true, false])
-    func frames(hasFeature: Bool) throws {
+    @Test("small messages share a frame")
+    func frames() throws {
         let messages = [state(bytes: 200), .held("d", .none, number: 2), state(bytes: 1)]
         var (batch, written, expected) = (CopyBatch(), ByteWriter(), ByteWriter())
         let added = (messages + [state(bytes: Limits.smallStateBytes)]).map { batch.add($0) }
         #expect(added == [true, true, true, false])
-        try batch.write(of: "h", for: hasFeature ? .batchedCopies : [], into: &written)
-        for frame in hasFeature ? [messages] : messages.map({ [$0] }) {
-            try expected.frame(.machine, stream: 0) { writer throws(WireFault) in
-                try MachineEnvelope(.hub("h")).encode(into: &writer)
-                for message in frame { try HubMessage.copy(message).encode(into: &writer) }
-            }
+        try batch.write(of: "h", into: &written)
+        try expected.frame(.machine, stream: 0) { writer throws(WireFault) in
+            try MachineEnvelope(.hub("h")).encode(into: &writer)
+            for message in messages { try HubMessage.copy(message).encode(into: &writer) }
         }
         #expect(written.bytes == expected.bytes)
     }

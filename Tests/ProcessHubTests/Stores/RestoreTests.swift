@@ -63,11 +63,11 @@ final class RestoreTests: Sendable {
 extension RestoreTests {
     /// Lets all that is due run before each request, and fails the first request of a step, or the second.
     private func restore(
-        _ cluster: TestCluster, _ existing: RestoreOptions.Existing, isEarlier: Bool = false,
+        _ cluster: TestCluster, _ existing: RestoreOptions.Existing, leavesOpen: Bool = false,
         until end: (step: String, after: Int)? = nil
     ) async throws {
         let taken = Mutex<[String: Int]>([:])
-        let site = WatchedSite(cluster.hub, isEarlier: isEarlier) { step in
+        let site = WatchedSite(cluster.hub, leavesOpen: leavesOpen) { step in
             let earlier = taken.withLock { $0.updateValue($0[step, default: 0] + 1, forKey: step) ?? 0 }
             if let end, end == (step, earlier) { throw WatchedSite.Killed() }
             try await cluster.advance(by: .seconds(1))
@@ -101,8 +101,8 @@ extension RestoreTests {
     func overdue(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store, configure: Self.kinds) { cluster in
             try await backUpSenders(of: cluster)
-            for isEarlier in [false, true] {
-                try await restore(cluster, .overwrite, isEarlier: isEarlier)
+            for leavesOpen in [false, true] {
+                try await restore(cluster, .overwrite, leavesOpen: leavesOpen)
                 try await expectDelivered(in: cluster)
             }
             #expect(cluster.hub.statesSetAside().isEmpty)

@@ -9,13 +9,13 @@ struct WatchedSite: BackupSite {
     struct Killed: Error {}
 
     private let site: any BackupSite
-    /// Whether it answers like a node whose release cannot close a hub.
-    private let isEarlier: Bool
+    /// Whether it restores without closing the hub, as the HTTP API allows.
+    private let leavesOpen: Bool
     private let before: @Sendable (_ step: String) async throws -> Void
 
-    init(_ hub: Hub, isEarlier: Bool = false, before: @escaping @Sendable (_ step: String) async throws -> Void) {
+    init(_ hub: Hub, leavesOpen: Bool = false, before: @escaping @Sendable (_ step: String) async throws -> Void) {
         site = hub.backupSite
-        self.isEarlier = isEarlier
+        self.leavesOpen = leavesOpen
         self.before = before
     }
 
@@ -38,17 +38,17 @@ struct WatchedSite: BackupSite {
         try await site.existing(among: ids, in: hub)
     }
 
-    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
+    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws {
         try await site.pauseDeliveries(step, of: hub, for: backup)
     }
 
-    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {
+    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
         try await before("close")
-        return isEarlier ? nil : try await site.close(hub, for: restore, options)
+        return leavesOpen ? Closing(wasClosed: false) : try await site.close(hub, for: restore, options)
     }
 
     func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison? {
-        isEarlier ? nil : try await site.compare(batch, with: hub, as: restore)
+        leavesOpen ? nil : try await site.compare(batch, with: hub, as: restore)
     }
 
     func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {
@@ -59,11 +59,13 @@ struct WatchedSite: BackupSite {
         _ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing, as restore: UInt64?
     ) async throws -> Int {
         try await before(step.rawValue)
-        return try await site.restore(step, batch, into: hub, existing, as: restore)
+        // An open hub wakes a sleeper as soon as that has its due time.
+        if leavesOpen, step == .release { _ = try await site.restore(.start, [], into: hub, existing, as: nil) }
+        return try await site.restore(step, batch, into: hub, existing, as: leavesOpen ? nil : restore)
     }
 
     func open(_ hub: HubID, after restore: UInt64?) async throws -> Bool {
         try await before("open")
-        return try await site.open(hub, after: restore)
+        return try await site.open(hub, after: leavesOpen ? nil : restore)
     }
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension HubContext {
-    var hasOlderMembers: Bool { older.releases.keys.contains { view?.contains($0) == true } }
+    var hasOlderMembers: Bool { older.nodes.contains { view?.contains($0) == true } }
 
     /// Whether this node, as the owner, may write the tombstone of a child on an older host. If not, it has announced
     /// the stop, and decides again when the request is repeated.
     mutating func olderHostOwesNothing(for child: ChildID, on host: NodeName) -> Bool {
-        guard older.releases[host] == .version1Point1 else { return true }
         let number = SlotTable.hash(child.rawValue)
         if let time = older.settled.removeValue(forKey: number), time.duration(to: now) < Limits.stopWanted {
             return true
@@ -35,23 +34,5 @@ extension HubMachine {
     /// Whether an older owner would write a child's tombstone without this node saving the stop first.
     package mutating func isStoppedByOlderOwner(_ child: ChildID) -> Bool {
         hub.ownerOrRefuser(of: child, hub.registry.find(child), kind: nil).map(hub.older.contains) ?? false
-    }
-}
-
-extension Registry {
-    /// Whether the node is known to check a speculative specification.
-    func takesSpeculativeStarts(_ name: NodeName) -> Bool {
-        let named = peers.indices.filter { peers[$0].name == name }
-        return !named.isEmpty && named.allSatisfy { peers[$0].takesSpeculativeStarts == true }
-    }
-
-    /// Whether a member runs a release that finds only listed children.
-    var needsAllListed: Bool {
-        peers.indices.contains { peers[$0].isMember && peers[$0].takesSpeculativeStarts == false }
-    }
-
-    /// The other members whose release answers ``HubMessage/sought(_:_:)``. A node of 1.0 answers no search.
-    var searchedMembers: [NodeName] {
-        peers.indices.filter { peers[$0].isMember && peers[$0].answersSearches }.map { peers[$0].name }
     }
 }
