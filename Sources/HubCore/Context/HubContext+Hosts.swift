@@ -136,7 +136,7 @@ extension HubContext {
     }
 
     /// Whether a node with a copy of the child is about to join. Members see a join at different times.
-    mutating func awaitsStranger(with slot: Slot) -> Bool {
+    mutating func awaitsJoiningNode(with slot: Slot) -> Bool {
         guard let until = registry.strangerComes(with: slot, at: now) else { return false }
         due.add(.child(registry.reference(to: slot)), at: until)
         return true

@@ -19,7 +19,7 @@ extension HubContext {
     }
 
     /// Whether this node completes the moves it accepted, even while leaving. Their sources rely on that.
-    var takesIn: Bool {
+    var acceptsMoves: Bool {
         mutating get { acts && !isHalted && !(drain?.isStopping ?? false) }
     }
 
@@ -102,7 +102,7 @@ extension HubContext {
     func isPastMargin() -> Bool { now >= takeoverFrom }
 
     /// Whether this leaving node must stop a child, because it has no new owner or the deadline has passed.
-    func isLeft(owner: NodeName?, isMoving: Bool = false) -> Bool {
+    func mustStopForDrain(owner: NodeName?, isMoving: Bool = false) -> Bool {
         guard let drain, drain.leaves else { return false }
         return drain.isStopping || (owner == nil && !isMoving && drain.stopsAt == nil)
     }

@@ -34,7 +34,7 @@ extension Hosting {
     }
 
     /// Whether the child has a state-only instance and may have an instance again.
-    mutating func isThawed(_ slot: Slot, _ hub: inout HubContext) -> Bool {
+    mutating func isBanLifted(_ slot: Slot, _ hub: inout HubContext) -> Bool {
         guard !hub.traps.isEmpty, hub.drain == nil, let place = children.place(of: slot), let child = children[place]
         else { return false }
         return child.isStateOnly && child.phase == .active && child.move == nil && !hub.barsInstances(of: slot)

@@ -180,7 +180,7 @@ extension Hosting {
     /// Stops a child during a drain if no member accepts it or the deadline has passed.
     ///
     /// - Parameter owner: the child's owner according to the strategy.
-    mutating func stopLeft(_ slot: Slot, owner: NodeName?, _ hub: inout HubContext) -> Bool {
+    mutating func stopForDrain(_ slot: Slot, owner: NodeName?, _ hub: inout HubContext) -> Bool {
         guard let drain = hub.drain, let place = children.place(of: slot), let child = children[place] else {
             return false
         }
@@ -188,7 +188,7 @@ extension Hosting {
             hub.keep(slot, owner == nil && child.leaving == nil)
             return false
         }
-        guard hub.isLeft(owner: owner, isMoving: child.leaving != nil) else { return false }
+        guard hub.mustStopForDrain(owner: owner, isMoving: child.leaving != nil) else { return false }
         if child.phase == .ending { return true }
         if child.arriving == nil, child.leaving?.stage != .arrived {
             hub.drain?.failed.append(hub.registry.id(of: slot))

@@ -5,9 +5,7 @@
 extension Hosting {
     /// The usual fast path, which skips building the facts: the instance is starting or runs on its owner, and no other
     /// node has a copy.
-    ///
-    /// - Parameter owner: caches the child's owner, because a strategy may be slow.
-    mutating func isAtRest(_ slot: Slot, _ owner: inout NodeName??, _ hub: inout HubContext) -> Bool {
+    mutating func isAtRest(_ slot: Slot, _ owner: inout CachedOwner, _ hub: inout HubContext) -> Bool {
         guard hub.drain == nil, let place = children.place(of: slot), hub.registry.desired(of: slot) == .running,
             !hub.registry.hasForeignCopy(slot), children[place]?.move == nil
         else { return false }
@@ -16,7 +14,7 @@ extension Hosting {
         case .active:
             guard children[place].map({ $0.epoch.stamp >= hub.runBegan }) ?? false else { return false }
             let named = hub.owner(of: slot)
-            owner = named
+            owner = .known(named)
             guard named == hub.node else { return false }
             if children[place].map({ $0.failedMoves > 0 }) ?? false { children.change(place) { $0.failedMoves = 0 } }
             return true
@@ -48,7 +46,7 @@ extension Hosting {
             hub.registry.isPlaced(slot) && !(hub.isCordoned && hub.registry.placedOn(slot).contains(hub.node))
         var facts = ChildFacts(
             node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,
-            isOnStranger: isOnStranger, serves: hub.serves && hub.drain == nil, takesIn: hub.takesIn,
+            isOnStranger: isOnStranger, serves: hub.serves && hub.drain == nil, acceptsMoves: hub.acceptsMoves,
             mayStart: hub.doubt(about: .takingOver) == nil, mayGoOn: hub.doubt(about: .resuming) == nil,
             movesToOwner: hub.acts && (!hub.keepsChildren || isPlaced)
         )
@@ -70,5 +68,16 @@ extension Hosting {
             forgetDeferredMove(place)
             if child.phase == .waiting, child.restartAt <= hub.now { restart(place, &hub) }
         }
+    }
+}
+
+/// A child's owner while the child is reconciled. It is remembered because a strategy may be slow.
+enum CachedOwner {
+    case notAsked
+    /// `nil` if no member takes the child.
+    case known(NodeName?)
+
+    func node(of slot: Slot, _ hub: inout HubContext) -> NodeName? {
+        if case .known(let node) = self { node } else { hub.owner(of: slot) }
     }
 }

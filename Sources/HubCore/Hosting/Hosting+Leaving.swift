@@ -32,7 +32,7 @@ extension Hosting {
 
     /// Starts, queues or retries the move of a local child that belongs on another node.
     mutating func considerMove(_ slot: Slot, to owner: NodeName, _ hub: inout HubContext) {
-        mergeWaiting(slot, &hub)
+        mergeRivalStates(slot, &hub)
         guard let place = children.place(of: slot), let child = children[place] else { return }
         if let move = child.leaving {
             guard move.stage == .offered else { return resume(move, place, slot, &hub) }

@@ -75,7 +75,7 @@ extension Hosting {
 
     /// Ends a conflict once the rival is gone, and resets the count for the next one. If the rival yielded before its
     /// count arrived here, its epoch still has to be fenced.
-    mutating func endMeeting(_ slot: Slot, _ hub: inout HubContext) {
+    mutating func endConflictIfRivalIsGone(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), children[place]?.countedUntil != nil, let child = children[place],
             child.phase == .active, hub.rival(of: slot, against: child.epoch) == nil, hub.doubt(about: .resuming) == nil
         else { return }
@@ -118,7 +118,7 @@ extension Hosting {
     }
 
     /// Tries to deliver the child's queued rival states.
-    mutating func mergeWaiting(_ slot: Slot, _ hub: inout HubContext) {
+    mutating func mergeRivalStates(_ slot: Slot, _ hub: inout HubContext) {
         if rivals.isEmpty { return }
         let child = hub.registry.id(of: slot)
         for var rival in rivals.removeValue(forKey: child) ?? [] {

@@ -6,7 +6,7 @@ extension Hosting {
     /// Suspends an instance while the node is halted, and resumes it afterwards.
     ///
     /// - Returns: whether to skip reconciling the child for now.
-    mutating func staysSealed(_ slot: Slot, _ hub: inout HubContext) -> Bool {
+    mutating func suspendOrResume(_ slot: Slot, _ hub: inout HubContext) -> Bool {
         if hub.isEvacuating { withdrawStart(slot, &hub) }
         guard !hub.quorum.isIdle || hub.settings.authority == .asked, let place = children.place(of: slot),
             let child = children[place], child.phase == .active, hub.registry.desired(of: slot) == .running

@@ -4,7 +4,7 @@
 
 extension Hosting {
     /// Reports a conflict with a rival that has yielded. If its epoch was the higher one, the renewal reports it.
-    mutating func tellYielded(_ slot: Slot, _ hub: inout HubContext) {
+    mutating func reportYieldedRival(_ slot: Slot, _ hub: inout HubContext) {
         guard let (place, child) = undecided(slot), child.rival < child.epoch,
             hub.rival(of: slot, against: child.epoch) == nil
         else { return }
@@ -13,7 +13,7 @@ extension Hosting {
     }
 
     /// Whether the instance has yet to fence a rival's higher epoch. It must not move before that.
-    mutating func owesRenewal(_ slot: Slot) -> Bool { undecided(slot).map { $1.rival > $1.epoch } ?? false }
+    mutating func mustFenceRival(_ slot: Slot) -> Bool { undecided(slot).map { $1.rival > $1.epoch } ?? false }
 
     /// The running instance, if it has met a rival and not reported the outcome.
     private mutating func undecided(_ slot: Slot) -> (UInt32, HostedChild)? {

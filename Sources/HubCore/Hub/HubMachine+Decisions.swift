@@ -248,7 +248,7 @@ extension HubMachine {
             stamp: recorded.stamp, mark: recorded.mark.number, isOurs: !request.isDeclared, isFirst: true)
         hub.decided.set(state, of: place, slot: recorded.slot)
         acknowledgements.watch(recorded.slot, place, &hub)
-        look(at: recorded.slot)  // start in this step, so that the copy is replicated with the desired record
+        reconcile(recorded.slot)  // start in this step, so that the copy is replicated with the desired record
         if isBegun(recorded.slot) { hub.registry.clean(recorded.slot) }  // no need to reconcile again
     }
 
@@ -312,7 +312,7 @@ extension HubMachine {
             stamp: hub.registry.stamp(of: slot), mark: mark, isOurs: isOurs && !request.isDeclared, isFirst: isFirst)
         hub.decided.set(state, of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
-        look(at: slot)
+        reconcile(slot)
     }
 
     // MARK: - Changes
@@ -367,7 +367,7 @@ extension HubMachine {
     ) {
         hub.decided.set(.moving(stamp: stamp, mark: mark.number, to: host), of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
-        look(at: slot)
+        reconcile(slot)
     }
 
     /// Restarts a child. The requester is answered when the next instance runs or fails to start.
@@ -377,7 +377,7 @@ extension HubMachine {
         hub.decided.set(state, of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
         if !hosting.endWait(of: slot, &hub) { hosting.endToRestart(slot, &hub) }
-        look(at: slot)
+        reconcile(slot)
     }
 }
 

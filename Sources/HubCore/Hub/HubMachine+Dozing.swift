@@ -91,7 +91,7 @@ extension HubMachine {
     mutating func dozersDue() {
         listing.dozers.isScheduled = false
         defer { scheduleDozers() }
-        guard sweep.left == 0 else { return }
+        guard sweep.stepsLeft == 0 else { return }
         listing.dozers.ending = listing.dozers.ending.filter {
             hub.registry.slot(of: $0).flatMap { hosting.children[$0]?.mayDoze } == true
         }

@@ -65,7 +65,8 @@ extension HubMachine {
     }
 
     mutating func endDrainIfDone() {
-        guard let drain = hub.drain, !drain.isReported, sweep.left == 0, hosting.children.present <= drain.kept.count
+        guard let drain = hub.drain, !drain.isReported, sweep.stepsLeft == 0,
+            hosting.children.present <= drain.kept.count
         else {
             return
         }

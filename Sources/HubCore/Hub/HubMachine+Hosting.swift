@@ -95,7 +95,7 @@ extension HubMachine {
     /// An instance has applied the state of its predecessor or of a rival.
     mutating func stateTaken(by instance: InstanceID) {
         hub.budget -= 1
-        if let slot = hosting.endMerging(instance.child, &hub) { look(at: slot) } else { hosting.took(instance, &hub) }
+        if let slot = hosting.endMerging(instance.child, &hub) { reconcile(slot) } else { hosting.took(instance, &hub) }
     }
 
     mutating func heard(_ message: MoveMessage, from peer: NodeName, _ incarnation: Incarnation) {
@@ -133,7 +133,7 @@ extension HubMachine {
     /// Retries queued moves. A child that was stopped or postponed leaves its capacity to the next one.
     mutating func moveMore() -> Bool {
         guard hosting.canMoveMore else { return false }
-        while let slot = hosting.nextToLeave(&hub) { look(at: slot) }
+        while let slot = hosting.nextToLeave(&hub) { reconcile(slot) }
         return true
     }
 

@@ -44,7 +44,8 @@ extension HubMachine {
 
     private mutating func hasRedistributed() -> Bool {
         if changes.isSure == nil { changes.isSure = hub.isConfirmed() }
-        guard sweep.left == 0, !hub.registry.hasDirty, hosting.children.takenOver == 0, hosting.moveQueue.count == 0,
+        guard sweep.stepsLeft == 0, !hub.registry.hasDirty, hosting.children.takenOver == 0,
+            hosting.moveQueue.count == 0,
             listing.dozers.unanswered + listing.dozers.waiting.count == 0, !placer.isAskingStrategy(&hub),
             !hub.awaitsFirstReports()
         else {

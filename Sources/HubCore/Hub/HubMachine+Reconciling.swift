@@ -1,68 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Reconciling a child: compares desired and actual state, publishes it to readers, and answers waiting operations.
+// Reconciling a child: compares what should run with what does, and takes the next step on this node. `Reconciler.swift`
+// has the rules. This file has what takes precedence over them, and carries out their orders.
 
 extension HubMachine {
-    mutating func look(at slot: Slot) {
+    /// Call this whenever something about a child may have changed.
+    mutating func reconcile(_ slot: Slot) {
         hub.budget -= 1
         if endIfDozing(slot) { return }
-        endReunionIfAlive(slot)
-        if hub.stops.isEmpty || !advanceStop(of: slot) {
+        stopAwaitingFormerMembers(ifRunningElsewhere: slot)
+        let isStopping = !hub.stops.isEmpty && advanceStop(of: slot)
+        if !isStopping {
             if !hub.registry.isListed(slot) { listIfNeeded(slot) }
-            if !listing.parked.isEmpty { unpark(slot) }
-            reconcile(slot)
+            if !listing.parked.isEmpty { resumeParkedRequests(for: slot) }
+            reconcileInstance(slot)
         }
+        informReadersAndOperations(of: slot)
+        hosting.mergeRivalStates(slot, &hub)
+        hub.registry.free(slot)  // Only if nothing uses the slot any more.
+    }
+
+    private mutating func informReadersAndOperations(of slot: Slot) {
         if listing.follows.hasFollowers { listing.follows.signal(slot, &hub) }
         if !hub.traps.bans.isEmpty { failStarts(ifBanned: slot) }
         // A child that is withheld from peers, or speculative, is hidden from local readers.
         if !hub.registry.isWithheld(slot) {
-            note(slot, isUnstarted: hub.registry.exposure(of: slot).isSpeculative || hub.publish(slot))
+            var isUnstarted = true
+            if !hub.registry.exposure(of: slot).isSpeculative { isUnstarted = hub.publish(slot) }
+            watchForStall(slot, isUnstarted: isUnstarted)
         }
         acknowledgements.settle(slot, hosting.children, &hub)
-        if !requests.awaited.isEmpty { requests.seeAgain(hub.registry.id(of: slot)) }
-        hosting.mergeWaiting(slot, &hub)
-        hub.registry.free(slot)
+        if !requests.awaited.isEmpty { requests.recheckAnswers(for: hub.registry.id(of: slot)) }
     }
 
-    private mutating func reconcile(_ slot: Slot) {
-        var owner: NodeName??
+    /// Starts, moves or ends the child's instance on this node, if any of that is due.
+    private mutating func reconcileInstance(_ slot: Slot) {
+        var owner = CachedOwner.notAsked
         if hub.candidates.isAsked { placer.noteUnplaced(slot, hosting.children, &hub) }
-        if hosting.children.place(of: slot) == nil {
+        let isHostedHere = hosting.children.place(of: slot) != nil
+        if !isHostedHere {
             // Most children of other nodes return early here.
-            guard hub.view?.standing == .serving || hub.takesIn, hub.registry.desired(of: slot) == .running else {
-                return
-            }
+            guard hub.view?.standing == .serving || hub.acceptsMoves else { return }
+            guard hub.registry.desired(of: slot) == .running else { return }
             if isRefused(slot) { return hub.takeBackStart(of: slot) }
-            let named = hub.supervisor(of: slot)
-            guard named == hub.node || hub.isGivenToThisNode(slot) else { return }
-            owner = named
+            let supervisor = hub.supervisor(of: slot)
+            guard supervisor == hub.node || hub.isGivenToThisNode(slot) else { return }
+            owner = .known(supervisor)
         }
-        if hosting.isOutdated(slot, &hub) || hosting.isThawed(slot, &hub) { return hosting.endToRestart(slot, &hub) }
+        if hosting.isOutdated(slot, &hub) || hosting.isBanLifted(slot, &hub) { return hosting.endToRestart(slot, &hub) }
         if hub.drain != nil {
-            let named = owner ?? hub.owner(of: slot)
-            owner = named
+            let nextHost = owner.node(of: slot, &hub)
+            owner = .known(nextHost)
             // Do not stop a child that the strategy has yet to place.
-            let isPlacedSoon = named == nil && hub.drain?.isStopping == false && hub.isPlacedLater(slot)
-            if !isPlacedSoon, hosting.stopLeft(slot, owner: named, &hub) { return }
+            let isPlacedSoon = nextHost == nil && hub.drain?.isStopping == false && hub.isPlacedLater(slot)
+            if !isPlacedSoon, hosting.stopForDrain(slot, owner: nextHost, &hub) { return }
         }
-        if hosting.staysSealed(slot, &hub) { return }
-        hosting.tellYielded(slot, &hub)
-        hosting.endMeeting(slot, &hub)
+        let mustWait = hosting.suspendOrResume(slot, &hub)
+        if mustWait { return }
+        hosting.reportYieldedRival(slot, &hub)
+        hosting.endConflictIfRivalIsGone(slot, &hub)
+        // The usual case skips gathering the facts.
         if hosting.isAtRest(slot, &owner, &hub) { return }
-        let order = Reconciler.order(for: hosting.facts(of: slot, owner: owner ?? hub.owner(of: slot), &hub))
+        let facts = hosting.facts(of: slot, owner: owner.node(of: slot, &hub), &hub)
+        carryOut(Reconciler.order(for: facts), for: slot, owner: owner)
+    }
+
+    private mutating func carryOut(_ order: ReconcileOrder, for slot: Slot, owner: CachedOwner) {
         switch order {
         case .nothing: hosting.resume(slot, &hub)
         case .begin(let cause, let epoch):
-            if cause == .failover, hub.registry.asksLastHost(of: slot) || hub.awaitsStranger(with: slot) {
-                return
-            }
-            // The drain would stop the instance at once.
-            if hub.drain != nil, hub.isLeft(owner: owner ?? hub.owner(of: slot)) { return }
+            // The child may still run on its last host, or on a node that is no member here yet.
+            if cause == .failover, hub.registry.asksLastHost(of: slot) || hub.awaitsJoiningNode(with: slot) { return }
+            if hub.drain != nil, hub.mustStopForDrain(owner: owner.node(of: slot, &hub)) { return }
             beginIfAble(slot, cause, epoch: epoch)
         case .end(let cause): hosting.end(slot, cause, &hub)
         case .withdraw: hosting.withdraw(slot, &hub)
         case .renew(let met): hosting.renew(slot, met: met, &hub)
-        case .move(let target): if !hosting.owesRenewal(slot) { hosting.considerMove(slot, to: target, &hub) }
+        case .move(let target): if !hosting.mustFenceRival(slot) { hosting.considerMove(slot, to: target, &hub) }
         case .commit: hosting.targetPrepared(slot, &hub)
         case .arrived: hosting.arrived(slot, &hub)
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
@@ -76,69 +90,22 @@ extension HubMachine {
         guard !refusals.isEmpty, hub.registry.routes(of: slot).isEmpty else { return false }
         return refusals.contains(hub.registry.id(of: slot), of: hub.registry.origin(of: slot))
     }
+}
 
-    /// Starts a full pass from the current position. The extra step is for the wraparound.
-    mutating func beginSweep() {
-        seeShare()
-        sweep.slots = hub.registry.slotCapacity
-        sweep.left = sweep.slots + 1
-    }
+// MARK: - Answers of the distribution strategy
 
-    /// Reconciles the next children that may concern this node in the new view.
-    mutating func sweepOn() -> Bool {
-        guard sweep.left > 0, hub.budget > 0 else { return false }
-        // Slots added since the last call extend the pass.
-        let slots = hub.registry.slotCapacity
-        sweep.left += slots - sweep.slots
-        sweep.slots = slots
-        var steps = min(hub.budget, sweep.left, Limits.operationChunk)
-        let given = steps
-        while steps > 0 {
-            let before = steps
-            guard let slot = hub.registry.nextSlot(from: &sweep.index, steps: &steps) else {
-                if steps > 0 { (sweep.index, steps) = (0, min(steps, before - 1)) }
-                continue
-            }
-            if sweep.recordsAll, hub.registry.isListed(slot) { hub.registry.noteUnrecorded(slot) }
-            if !needsNoLook(slot), concerns(slot) { look(at: slot) }
-        }
-        sweep.left -= given
-        hub.budget -= given
-        guard sweep.left == 0 else { return true }
-        (sweep.newcomers, placer.rebalances) = ([], false)
-        if !hub.registry.hasUnrecorded { sweep.recordsAll = false }
-        return true
-    }
-
-    mutating func concerns(_ slot: Slot) -> Bool {
-        if hosting.children.place(of: slot) != nil || hub.decided.isWatched(slot) || isOnNewcomer(slot) { return true }
-        guard hub.registry.desired(of: slot) == .running else { return false }
-        return !hub.registry.isListed(slot) || hub.supervisor(of: slot) == hub.node || hub.isGivenToThisNode(slot)
-            || (hub.candidates.isAsked && placer.isToPlace(slot, hosting.children, &hub))
-    }
-
-    /// Whether a new member reported a copy of the child before it joined.
-    private mutating func isOnNewcomer(_ slot: Slot) -> Bool {
-        if sweep.newcomers.isEmpty { return false }
-        var isThere = false
-        var walk = hub.registry.walk(slot)
-        while let known = hub.registry.next(&walk) {
-            if sweep.newcomers.contains(known.incarnation) { isThere = true }
-        }
-        return isThere
-    }
-
+extension HubMachine {
     mutating func placed(_ reason: PlacementQuestion.Reason, _ answer: PlacementAnswer) {
         switch reason {
         case .start(let id): requests.placedStart(id.number, answer, &hub)
         case .startElsewhere(let id, let places): requests.placedElsewhere(id.number, places, answer, &hub)
         case .lost(let children): placer.recordPlaces(answer, for: children, hosting.children, &hub)
-        case .owners(let children, let change): note(answer, of: children, in: change)
+        case .owners(let children, let change): cacheOwners(answer, of: children, in: change)
         }
     }
 
     /// Caches the strategy's owners and reconciles the affected children.
-    mutating func note(_ answer: PlacementAnswer, of children: [SlotReference], in change: UInt64) {
+    private mutating func cacheOwners(_ answer: PlacementAnswer, of children: [SlotReference], in change: UInt64) {
         placer.areOwnersAsked = false
         let rows = answer.rows
         for (place, child) in children.enumerated() {
@@ -148,19 +115,7 @@ extension HubMachine {
                 rows.count == children.count
                 ? rows[place].first : hub.candidates.owner(ofHash: hub.registry.hash(of: slot))
             hub.namedOwners.set(owner, of: child, in: change)
-            if concerns(slot) { look(at: slot) }
+            if concernsThisNode(slot) { reconcile(slot) }
         }
     }
-}
-
-/// An incremental, circular scan of all children after a view change. A new view does not reset its position.
-struct Sweep: Equatable, Sendable {
-    var index: UInt32 = 0
-    var left = 0
-    /// The number of slots when the sweep last advanced.
-    var slots = 0
-    /// Incarnations that joined since the last sweep and had already reported copies, which readers must now see.
-    var newcomers: Set<Incarnation> = []
-    /// The store may lack any desired record.
-    var recordsAll = false
 }

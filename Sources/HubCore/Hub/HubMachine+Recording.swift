@@ -8,7 +8,7 @@ extension HubMachine {
         guard hub.registry.hasUnrecorded else { return }
         var records = hub.registry.takeRecords()
         records.areForAll = sweep.recordsAll
-        if sweep.left == 0 { sweep.recordsAll = false }
+        if sweep.stepsLeft == 0 { sweep.recordsAll = false }
         if !hasOtherStore { hub.step.record(records) }
     }
 
@@ -37,7 +37,7 @@ extension HubMachine {
 
     /// Stops waiting for previous members if another node runs a child that it would have waited with, because then this
     /// is not a full restart. A new start does not wait, so it proves nothing.
-    mutating func endReunionIfAlive(_ slot: Slot) {
+    mutating func stopAwaitingFormerMembers(ifRunningElsewhere slot: Slot) {
         guard !hub.formerMembers.missing.isEmpty, hub.registry.hasForeignCopy(slot),
             hub.registry.desired(of: slot) == .running,
             hub.registry.since(of: slot) <= hub.formerMembers.lastStart || hub.registry.isOnDemand(slot)

@@ -3,7 +3,7 @@
 // Children that should run and do not, and what they wait for.
 
 extension HubMachine {
-    mutating func note(_ slot: Slot, isUnstarted: Bool) {
+    mutating func watchForStall(_ slot: Slot, isUnstarted: Bool) {
         if isUnstarted, isToStart(slot) {
             let child = hub.registry.id(of: slot)
             if unstarted[child] == nil { unstarted[child] = hub.now }

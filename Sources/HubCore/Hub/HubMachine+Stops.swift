@@ -120,7 +120,7 @@ extension HubMachine {
 
     /// Answers an operation once the members know of the child's tombstone.
     private mutating func watchStop(_ slot: Slot, _ place: ItemPlace, mark: DesiredMark? = nil) {
-        defer { look(at: slot) }
+        defer { reconcile(slot) }
         guard hub.registry.isListed(slot) else {
             let erased = Stamp(erasingUpTo: hub.registry.erasedUntil(slot))
             return acknowledgements.say(.decided(.stopped(hosts: [hub.node], holders: 0), stamp: erased), place, &hub)
@@ -149,7 +149,7 @@ extension HubMachine {
         hub.stops.ask(child, for: asker, starter: hub.registry.starter(of: slot), at: hub.now)
         // Code of an instance that is ending already may be waiting for this operation.
         if isNew, hosting.children[slot]?.phase == .ending { hosting.endForStop(slot, &hub) }
-        look(at: slot)
+        reconcile(slot)
     }
 
     /// - Returns: whether a stop is under way, so that the reconciler must leave the child alone.
@@ -195,7 +195,7 @@ extension HubMachine {
 
     mutating func advanceQueuedStop() -> Bool {
         guard let child = hub.stops.takeQueued() else { return false }
-        if let slot = hub.registry.slot(of: child) { look(at: slot) }
+        if let slot = hub.registry.slot(of: child) { reconcile(slot) }
         return true
     }
 
@@ -219,7 +219,7 @@ extension HubMachine {
         for asker in stop?.askers ?? [] {
             if let chunk = open(asker.request) { watchStop(slot, ItemPlace(chunk: chunk, place: asker.place)) }
         }
-        look(at: slot)
+        reconcile(slot)
         hub.registry.unpin(slot)
     }
 

@@ -36,7 +36,7 @@ extension HubMachine {
     }
 
     /// Whether a sweep may skip an unlisted child: it dozes, or simply goes on running here.
-    mutating func needsNoLook(_ slot: Slot) -> Bool {
+    mutating func sweepSkips(_ slot: Slot) -> Bool {
         guard hub.registry.exposure(of: slot) == .unlisted, let child = hosting.children[slot] else { return false }
         if child.mayDoze || askToDoze(slot) { return true }
         guard child.phase == .active, !child.isSuspended, !hub.isHalted, hub.traps.isEmpty,
@@ -44,7 +44,7 @@ extension HubMachine {
             hub.stops.isEmpty || hub.stops[hub.registry.id(of: slot)] == nil
         else { return false }
         listIfNeeded(slot)
-        var owner: NodeName??
+        var owner = CachedOwner.notAsked
         return !hub.registry.isListed(slot) && hosting.isAtRest(slot, &owner, &hub)
     }
 
@@ -85,7 +85,7 @@ extension HubMachine {
         }
     }
 
-    mutating func unpark(_ slot: Slot) {
+    mutating func resumeParkedRequests(for slot: Slot) {
         guard !hub.registry.exposure(of: slot).isSpeculative, hub.stops[hub.registry.id(of: slot)] == nil else {
             return
         }
@@ -99,7 +99,7 @@ extension HubMachine {
 
 extension HubMachine {
     /// A sweep must follow.
-    mutating func seeShare() {
+    mutating func updateShare() {
         guard !hub.settings.unlisted.isEmpty, let view = hub.view else { return }
         var others: [NodeName: Incarnation] = [:]
         for member in view.members where member.name != hub.node && hub.registry.hasShare(member.incarnation) != false {
@@ -120,7 +120,7 @@ extension HubMachine {
         guard let member = hub.view?[peer], hub.registry.hasShare(member.incarnation) != true || !hub.shares.has(peer)
         else { return }
         let before = hub.shares
-        seeShare()
+        updateShare()
         if hub.shares != before { beginSweep() }
     }
 
@@ -164,7 +164,7 @@ extension HubMachine {
             listing.follows.tellAll()
             return true
         }
-        guard sweep.left == 0, listing.dozers.unanswered == 0, !hub.registry.hasDirty else { return false }
+        guard sweep.stepsLeft == 0, listing.dozers.unanswered == 0, !hub.registry.hasDirty else { return false }
         for (news, peer) in hub.shares.tell(slice: hub.registry.ownSliceNumber) {
             hub.registry.tellDirectly(peer, at: hub.now)
             hub.step.send(.share(news), to: peer)

@@ -27,12 +27,12 @@ extension HubMachine {
             if hosting.moveQueue.count > 0, moveMore() { isIdle = false }
             if hosting.waitingOffers.count > 0, takeMore() { isIdle = false }
             if hub.stops.hasQueued, advanceQueuedStop() { isIdle = false }
-            if sweep.left > 0, sweepOn() { isIdle = false }
+            if sweep.stepsLeft > 0, continueSweep() { isIdle = false }
             if hosting.recovery.left > 0, hub.budget > 0 {
                 hosting.recoverMore(&hub)
                 isIdle = false
             }
-            if hub.candidates.isAsked, placer.askStrategy(isSweeping: sweep.left > 0, &hub) { isIdle = false }
+            if hub.candidates.isAsked, placer.askStrategy(isSweeping: sweep.stepsLeft > 0, &hub) { isIdle = false }
             if hub.registry.hasWork {
                 hub.registry.work(&hub.budget, at: hub.now, into: &hub.step.actions)
                 isIdle = false
@@ -83,7 +83,8 @@ extension HubMachine {
         let hasMore =
             hub.registry.hasWork || (isBorn && hub.registry.hasDirty) || (readsMessages && hub.intake.count > 0)
             || requests.runnable.count > 0
-            || sweep.left > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0 || hosting.canMoveMore
+            || sweep.stepsLeft > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0
+            || hosting.canMoveMore
             || hosting.canTakeMore || searches.hasWork || hub.stops.hasQueued
             || (hub.budget <= 0 && isBorn && listing.hasWork)
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
@@ -95,7 +96,7 @@ extension HubMachine {
         var left = min(hub.budget, Self.stride)
         var didAny = false
         while left > 0, let slot = hub.registry.takeDirty() {
-            look(at: slot)
+            reconcile(slot)
             left -= 1
             didAny = true
         }
@@ -189,7 +190,7 @@ extension HubMachine {
             hub.budget -= 1
             done += 1
             switch next {
-            case .child(let reference): if let slot = hub.registry.slot(of: reference) { look(at: slot) }
+            case .child(let reference): if let slot = hub.registry.slot(of: reference) { reconcile(slot) }
             case .operation(let number): requests.operationDue(number, &hub)
             case .search(let number): searches.roundIsDue(number, &hub)
             case .arrivals: hosting.dropArrivals(&hub)

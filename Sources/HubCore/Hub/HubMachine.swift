@@ -167,7 +167,7 @@ package struct HubMachine: Machine, Equatable {
         case .instanceWaits(let instance): hosting.startWaits(instance, &hub)
         case .instanceLetGo(let instance): letGo(instance)
         case .instanceDefersMoves(let instance, let limit):
-            if let slot = hosting.deferMoves(of: instance, atMost: limit, &hub) { look(at: slot) }
+            if let slot = hosting.deferMoves(of: instance, atMost: limit, &hub) { reconcile(slot) }
         case .stopEnded(let instance, let exit, let isFinished): stopEnded(instance, exit, isFinished: isFinished)
         case .instanceSealed(let instance, let state): hosting.sealed(instance, state, &hub)
         case .instanceNotSealed(let instance, let why): hosting.notSealed(instance, why, &hub)

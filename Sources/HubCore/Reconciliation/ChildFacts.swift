@@ -14,7 +14,7 @@ package struct ChildFacts: Equatable, Sendable {
     /// This node is in service and not draining.
     package var serves: Bool
     /// This node completes accepted moves: it is serving, or leaving with time left to move the child on.
-    package var takesIn: Bool
+    package var acceptsMoves: Bool
     /// This node is in service and knows the other members' copies.
     package var mayStart: Bool
     /// This node is serving or leaving, and knows the other members' copies.
@@ -29,7 +29,7 @@ package struct ChildFacts: Equatable, Sendable {
     package init(
         node: NodeName, desiredEntry: DesiredFact, owner: NodeName?, own: OwnFact, rivals: [Rival],
         isOnStranger: Bool = false,
-        serves: Bool, takesIn: Bool, mayStart: Bool, mayGoOn: Bool, movesToOwner: Bool
+        serves: Bool, acceptsMoves: Bool, mayStart: Bool, mayGoOn: Bool, movesToOwner: Bool
     ) {
         self.node = node
         self.desiredEntry = desiredEntry
@@ -38,7 +38,7 @@ package struct ChildFacts: Equatable, Sendable {
         self.rivals = rivals
         self.isOnStranger = isOnStranger
         self.serves = serves
-        self.takesIn = takesIn
+        self.acceptsMoves = acceptsMoves
         self.mayStart = mayStart
         self.mayGoOn = mayGoOn
         self.movesToOwner = movesToOwner

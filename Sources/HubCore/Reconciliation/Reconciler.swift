@@ -30,7 +30,9 @@ package enum Reconciler {
     /// Starts a child with no local record if it was moved here, or if this node owns it and no member has a copy.
     private static func begin(_ child: ChildFacts, _ policy: RestartPolicy, _ isNew: Bool) -> ReconcileOrder {
         // A move with state may only activate the instance that received the state.
-        if child.takesIn, let given = committed(child), !given.hasState { return .begin(.move, epoch: given.epoch) }
+        if child.acceptsMoves, let given = committed(child), !given.hasState {
+            return .begin(.move, epoch: given.epoch)
+        }
         guard child.serves, child.mayStart || isNew, child.rivals.isEmpty, child.owner == child.node else {
             return .nothing
         }
@@ -138,7 +140,7 @@ package enum Reconciler {
         // This may be the only state left from one side of a partition. Activate it even if that causes a conflict.
         if isPrepared, !child.isGranted {
             if child.rivals.contains(where: { $0.copy.status == .moved(to: child.node, epoch) }) {
-                return child.takesIn ? .activate(isRestored: false) : .nothing
+                return child.acceptsMoves ? .activate(isRestored: false) : .nothing
             }
             if isSourceThere || child.rivals.contains(where: { $0.copy.status == .moving(to: child.node, epoch) }) {
                 return .nothing
@@ -146,7 +148,7 @@ package enum Reconciler {
         }
         if let given = committed(child), given.epoch == epoch {
             guard isPrepared || !given.hasState else { return .withdraw }
-            return child.takesIn ? .activate(isRestored: false) : .nothing
+            return child.acceptsMoves ? .activate(isRestored: false) : .nothing
         }
         let isElsewhere = child.rivals.contains { rival in
             switch rival.copy.status {
@@ -157,7 +159,7 @@ package enum Reconciler {
         if isElsewhere { return .withdraw }
         if isSourceThere { return .nothing }
         guard isPrepared, !child.rivals.contains(where: { $0.copy.status.hostsChild }) else { return .withdraw }
-        return child.takesIn && child.mayGoOn ? .activate(isRestored: true) : .nothing
+        return child.acceptsMoves && child.mayGoOn ? .activate(isRestored: true) : .nothing
     }
 
     /// Keeps the record of a committed move until the child runs on the target, or elsewhere under a later epoch.

@@ -61,7 +61,7 @@ extension Requests {
     }
 
     /// Rechecks the answers that wait for a child whose row may have changed.
-    mutating func seeAgain(_ child: ChildID) {
+    mutating func recheckAnswers(for child: ChildID) {
         for item in awaited.removeValue(forKey: child) ?? [] { unseen.append(item) }
     }
 

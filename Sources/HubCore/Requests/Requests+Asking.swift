@@ -225,7 +225,7 @@ extension Requests {
         guard var operation = asked.removeValue(forKey: number) else { return }
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
         operation.setRetry(chunk, at: retryAt)
-        for child in operation.unseenSleepers(in: chunk) { seeAgain(child) }
+        for child in operation.unseenSleepers(in: chunk) { recheckAnswers(for: child) }
         hub.budget -= operation.chunk(chunk)?.items.count ?? 0
         request(&operation, chunk, &hub)
         hub.due.add(.operation(number), at: retryAt)

@@ -5,32 +5,40 @@ internal import HubWire
 
 /// A process in a backup. It is encoded like the record of a sleeping process, which later releases can read.
 struct BackupEntry: Sendable {
-    /// The size of a frame, unless one process is larger.
+    /// The size of a batch, unless one process is larger.
     private static let batchBytes = 512 << 10
+    /// A due time that has always passed.
+    private static let dueAtOnce: Int64 = 0
+    private static let withoutState = FoundCopy(
+        state: HandedState(bytes: [], stateVersion: 0, gate: GateCopy(epoch: .none, version: 0, since: .none)),
+        number: FoundCopy.firstNumber)
 
     let child: Child
-    /// Without a state if none was saved.
+    /// Its saved state. ``FoundCopy/hasState`` is `false` if none was saved.
     let copy: FoundCopy
 
     init(_ child: Child, _ saved: FoundCopy?) {
-        let none = HandedState(bytes: [], stateVersion: 0, gate: GateCopy(epoch: .none, version: 0, since: .none))
-        var copy = saved ?? FoundCopy(state: none, number: 0)
-        // Its due time is not known, and a wake finds it.
-        if copy.isDormant { copy.state.due = 0 }
+        var copy = saved ?? Self.withoutState
+        // An unfinished restore has left the due time out. A wake will find it again in the process's timers and sends.
+        if copy.isDormant { copy.state.due = Self.dueAtOnce }
         // Replies and lineages mean nothing to the cluster that restores it.
-        (copy.state.gate.replies, copy.state.gate.watermarks, copy.state.lineage) = ([], [], nil)
-        (copy.child, copy.number) = (child, 1)
+        copy.state.gate.replies = []
+        copy.state.gate.watermarks = []
+        copy.state.lineage = nil
+        copy.number = FoundCopy.firstNumber
+        copy.child = child
         self.child = child
         self.copy = copy
     }
 
-    /// Whether it would wake by itself, and so is saved without its due time at first.
-    var isDormant: Bool { child.idle != nil && copy.state.due != nil }
+    /// Whether it may sleep, and has a timer or a send that would wake it. A restore saves such a state as dormant at
+    /// first, so that the process does not act before the others are there.
+    var wakesByItself: Bool { child.idle != nil && copy.state.due != nil }
 
-    /// Without the state's bytes, which only one step of a restore needs.
+    /// The entry without the state's bytes, which most steps of a restore do not need.
     var head: BackupEntry { BackupEntry(child, copy.head) }
 
-    /// System processes are in a second list, which release 1.0.0 does not read. It would refuse their kinds.
+    /// Encodes entries. A batch has a list of the user's processes, and then one of system processes if there are any.
     static func batches(of entries: [BackupEntry]) throws -> [[UInt8]] {
         try entries.map { try StoredState($0.child.id, $0.copy) }.batches(bytes: batchBytes).map { states in
             var writer = ByteWriter()
@@ -40,11 +48,13 @@ struct BackupEntry: Sendable {
         }
     }
 
+    /// Decodes a batch. System processes come first in the result.
     static func entries(in batch: [UInt8]) throws -> [BackupEntry] {
         let states = try batch.withUnsafeBytes { memory in
             var reader = ByteReader(memory)
             let processes = try reader.storedStates()
-            return reader.isAtEnd ? processes : try reader.storedStates() + processes
+            let systemProcesses = reader.isAtEnd ? [] : try reader.storedStates()
+            return systemProcesses + processes
         }
         return try states.map { state in
             guard let copy = try state.copy(), let child = copy.child, child.id == state.child else {
@@ -56,6 +66,6 @@ struct BackupEntry: Sendable {
 }
 
 extension Child {
-    /// Whether a full restart would bring it back.
+    /// A backup has the processes that a restart of the whole cluster would bring back.
     var isBackedUp: Bool { restart != .temporary || idle != nil }
 }

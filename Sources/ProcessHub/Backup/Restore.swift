@@ -103,7 +103,7 @@ final class Restore {
                 try ChildRules.check(entry.child)
                 if kinds[name]?[entry.child.kind] == nil { kinds[name, default: [:]][entry.child.kind] = entry.head }
                 if entry.child.idle == nil { starting.insert(name) }
-                if entry.isDormant { hasDormant = true }
+                if entry.wakesByItself { hasDormant = true }
                 missing.remove(entry.child.id)
                 sends.add(outbox: entry.copy.state.outbox)
             }
@@ -147,7 +147,7 @@ final class Restore {
         case .record where !starting.isEmpty:
             try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
         case .release where hasDormant:
-            try await pass(0.9...1) { try await take(.release, $1.filter(\.isDormant), in: $0) }
+            try await pass(0.9...1) { try await take(.release, $1.filter(\.wakesByItself), in: $0) }
         case .open: for name in hubs { try await site.open(name, after: id) }
         case .findReceivers, .record, .release: break
         }

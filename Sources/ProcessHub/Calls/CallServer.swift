@@ -140,7 +140,7 @@ final class CallServer: NodePart, Sendable {
             if !isTracked { track(call) }
             if !call.chain.isEmpty { home?.calls.watchWaits(at: call.instance) }
         case .answer(let stored):
-            reply(call, Answer(stored), epoch)
+            replyOnceCopied(call, Answer(stored), epoch)
         case .redirectHere:
             answer(call, .refusal(.redirect(Route(node: name, epoch: epoch))), epoch)
         case .refuse(.partitioned) where call.instance.owner.tenure == nil && isRejoining(at: now):
@@ -222,8 +222,8 @@ extension CallServer {
             answer = failure(error, of: call)
         }
         let after = end(call, in: scope, with: answer, hasRun: hasRun)
-        if let id = after.taking { await call.instance.owner.host.postState(of: call.instance, for: id) }
-        return after.next
+        if let id = after.snapshot { await call.instance.owner.host.postState(of: call.instance, for: id) }
+        return after.nextCall
     }
 
     @inline(never)
@@ -241,15 +241,15 @@ extension CallServer {
         let isInterrupted = hasRun && call.instance.isInterrupted(call.turn)
         if isInterrupted { answer = .error(HubError(interrupted: call.place)) }
         let isCommitted = call.isCommitted.load(ordering: .relaxed)
-        var isCopied = !isInterrupted && !isCommitted
+        var dependsOnState = !isInterrupted && !isCommitted
         // It shows nothing of the state, and other entities are held until it arrives.
         if call.method.isStep, case .failure(.hub(let failure), _) = answer,
             failure.code != HubError.Code.keyReused.number
         {
-            isCopied = false
+            dependsOnState = false
         }
-        return endTurn(
-            scope, of: call.instance, isAwaited: call.wantsAnswer && !isCommitted, wire: (call, answer, isCopied))
+        let reply = RemoteReply(call: call, answer: answer, dependsOnState: dependsOnState)
+        return endTurn(scope, of: call.instance, isAwaited: call.wantsAnswer && !isCommitted, remote: reply)
     }
 
     @inline(never)
@@ -300,7 +300,7 @@ extension CallServer {
 
     /// Replies to a call. For synchronous kinds, the reply waits until the copies have the new state. A re-entrant call
     /// is part of the outer turn and does not wait.
-    func reply(_ call: WireCall, _ answer: Answer, _ epoch: Epoch) {
+    func replyOnceCopied(_ call: WireCall, _ answer: Answer, _ epoch: Epoch) {
         guard let copies = call.instance.copies,
             copies.isSynchronous || (copies.hasState && call.once?.awaitsCommit == true), call.wantsAnswer,
             !call.instance.runs(anyOf: call.chain)

@@ -4,89 +4,123 @@ internal import HubCore
 internal import Synchronization
 
 extension CallServer {
-    /// What is left to the task whose turn has ended.
+    /// The result of ending a turn. The task of a remote call goes on with the work in it, which saves starting a task.
     struct AfterTurn {
         /// The instance lost its quorum while the turn ran.
         var wasInterrupted = false
-        /// For a call from the wire: the next such call that the gate has admitted.
-        var next: WireCall?
-        /// For a call from the wire: the state that its task should take, which saves a task.
-        var taking: WorkID?
+        /// A remote call that the gate has admitted, and that the task must run.
+        var nextCall: WireCall?
+        /// A snapshot of the state that the task must take.
+        var snapshot: WorkID?
     }
 
-    /// Ends every turn: of a local or remote call, a cast, `withLocal`, a timer or a send. The order is fixed: the record,
-    /// the gate, the copies, the reply, the next turn.
+    /// The reply to a caller on another node.
+    struct RemoteReply {
+        let call: WireCall
+        let answer: Answer
+        /// Whether it may reveal a change that is not saved yet, and so may have to wait for the copies.
+        let dependsOnState: Bool
+    }
+
+    /// Ends every turn: of a local or remote call, a cast, `withLocal`, a timer or a send.
     ///
     /// - Parameters:
     ///   - isAwaited: whether a reply will wait for the copies.
     ///   - local: the reply to a caller on this node, if it waits for the copies.
-    ///   - wire: the call from the wire, its answer, and whether that is only safe once the copies have the turn.
     @discardableResult
     @inline(__always)
     func endTurn(
         _ scope: TurnScope, of instance: Instance, isAwaited: Bool, local: LocalReply? = nil,
-        wire: (call: WireCall, answer: Answer, isCopied: Bool)? = nil
+        remote: RemoteReply? = nil
     ) -> AfterTurn {
         scope.end()
+
+        // 1. Ask the record whether the turn has changed it, as by setting a timer.
         let record = instance.info.record
-        let noted = record?.turnEnds()
+        let recordEnd = record?.turnEnds()
+
+        // 2. Let the gate count the turn, cache its reply, and admit the next calls.
         let finished = instance.finish(
-            scope.id, of: noted?.isChanged == true ? nil : scope.method, isAwaited: isAwaited, wire?.call,
-            wire?.answer.stored)
+            scope, hasChangedRecord: recordEnd?.isChanged == true, isAwaited: isAwaited, remote?.call,
+            remote?.answer.stored)
+
+        // 3. Have the changes copied. The record waits for the copies ahead of the reply, so that readers get the
+        //    turn's events no later than the caller gets its result.
         if !finished.takesSnapshot { instance.copies?.copyChanges() }
-        // Before the reply, so that readers are shown the events that the reply shows.
-        record?.turnEnded(noted?.commit, in: instance)
+        record?.turnEnded(recordEnd?.commit, in: instance)
+
+        // 4. Reply.
         local?.turnEnded()
-        if let (call, answer, isCopied) = wire {
-            memory.remember(call, growth: finished.growth, at: Clock.elapsed(), sweeping: deadlines)
-            if isCopied { reply(call, answer, finished.epoch) } else { self.answer(call, answer, finished.epoch) }
-            for case .wire(let retry)? in finished.next?.answered.map(instance.takeWaiter) ?? [] {
-                reply(retry, answer, finished.epoch)
-            }
-        }
+        if let remote { sendReply(remote, after: finished, in: instance) }
+
+        // 5. Start what has waited for the turn.
         guard let ended = finished.next else { return AfterTurn() }
-        return goOn(after: ended, in: instance, isPaused: finished.isPaused, task: wire?.call)
+        return startWaitingWork(after: ended, in: instance, isPaused: finished.isPaused, reusingTaskOf: remote?.call)
     }
 
-    private func goOn(after ended: Ended, in instance: Instance, isPaused: Bool, task: WireCall?) -> AfterTurn {
+    /// Replies to a remote call, and to the resends of it that have arrived while it ran.
+    @inline(__always)
+    private func sendReply(_ remote: RemoteReply, after finished: Instance.Finished, in instance: Instance) {
+        memory.remember(remote.call, growth: finished.addedReplyBytes, at: Clock.elapsed(), sweeping: deadlines)
+        if remote.dependsOnState {
+            replyOnceCopied(remote.call, remote.answer, finished.epoch)
+        } else {
+            answer(remote.call, remote.answer, finished.epoch)
+        }
+        guard let resends = finished.next?.answered else { return }
+        for case .wire(let resend)? in resends.map(instance.takeWaiter) {
+            replyOnceCopied(resend, remote.answer, finished.epoch)
+        }
+    }
+
+    /// - Parameter isPaused: whether the instance has waited for the turn to end, as for a snapshot or a move.
+    private func startWaitingWork(
+        after ended: Ended, in instance: Instance, isPaused: Bool, reusingTaskOf call: WireCall?
+    ) -> AfterTurn {
         var after = AfterTurn(wasInterrupted: ended.wasInterrupted)
-        after.next = run(ended.starts, in: instance, keepsFirst: task != nil)
+        after.nextCall = run(ended.starts, in: instance, exceptFirstRemote: call != nil)
         guard isPaused else { return after }
+        // The closure returns `true` for an effect that this task takes over.
         instance.post(.changed) { effect in
-            guard let task, case .begin(.takeState, let id) = effect, after.next == nil, after.taking == nil,
-                !Task.isCancelled
-            else { return false }
-            instance.state.withLock { $0.errands.taker = task }
-            after.taking = id
+            guard let call, case .begin(.takeState, let snapshot) = effect else { return false }
+            let isTaskFree = after.nextCall == nil && after.snapshot == nil && !Task.isCancelled
+            guard isTaskFree else { return false }
+            instance.state.withLock { $0.errands.taker = call }
+            after.snapshot = snapshot
             return true
         }
         return after
     }
+}
 
+// MARK: - Calls that wait at a gate
+
+extension CallServer {
     /// Runs the turns that a gate has admitted.
     ///
-    /// - Returns: with `keepsFirst`, the first call from the wire, which the caller must run.
+    /// - Returns: with `exceptFirstRemote`, the first remote call, which the caller must run.
     @discardableResult
-    func run(_ turns: [Turn], in instance: Instance, keepsFirst: Bool = false) -> WireCall? {
+    func run(_ turns: [Turn], in instance: Instance, exceptFirstRemote: Bool = false) -> WireCall? {
         var first: WireCall?
         for turn in turns {
             switch instance.takeWaiter(of: turn.id) {
             case .local(let continuation): continuation.resume(returning: .run)
             case .cast(let cast): run(cast, turn: turn.id, in: instance)
-            case .wire(let call): if keepsFirst, first == nil { first = call } else { run(call) }
+            case .wire(let call): if exceptFirstRemote, first == nil { first = call } else { run(call) }
             case nil: break
             }
         }
         return first
     }
 
-    /// Refuses the calls that waited at a gate when it closed. Casts follow a process that goes on.
+    /// Refuses the calls that waited at a gate when it closed. If the process has moved or restarts, local casts are
+    /// forwarded to its next instance.
     func turnAway(_ turns: [TurnID], from instance: Instance, with refusal: Refusal) {
         var casts: [LocalCast] = []
         for waiter in turns.compactMap(instance.takeWaiter) {
             switch (waiter, refusal) {
             case (.cast(let cast), .notHere), (.cast(let cast), .redirect): casts.append(cast)
-            // The next instance waits for the turn that waits for this call.
+            // A retry would deadlock: a running turn waits for this call, and no new instance starts until it ends.
             case (.wire(let call), .notHere) where instance.runs(anyOf: call.chain): refuse(waiter, .stopped)
             default: refuse(waiter, refusal)
             }

@@ -56,7 +56,7 @@ extension HubRuntime {
         case .start: try await tellMembers(StoreInquiry(.recall))
         case .release:
             try await markStopped(for: entries.filter { $0.child.kind == .heir })
-            let heads = entries.filter(\.isDormant).compactMap { try? StoredState($0.child.id, $0.copy.head) }
+            let heads = entries.filter(\.wakesByItself).compactMap { try? StoredState($0.child.id, $0.copy.head) }
             try await ask(keepers.map { ($0, StoreInquiry(.release, heads)) })
         }
         return 0

@@ -24,8 +24,7 @@ extension Instance {
     struct Finished {
         let next: Ended?
         let epoch: Epoch
-        /// By how many bytes the cached replies have grown.
-        let growth: Int
+        let addedReplyBytes: Int
         let takesSnapshot: Bool
         let isPaused: Bool
     }
@@ -52,11 +51,13 @@ extension Instance {
         return (admission, epoch)
     }
 
-    /// - Parameter method: `nil` if the turn counts as a change whatever it ran.
+    /// - Parameter hasChangedRecord: if so, the turn counts as a change even if its method only reads.
     @inline(__always)
-    func finish(_ turn: TurnID, of method: MethodPlan?, isAwaited: Bool, _ call: WireCall?, _ reply: StoredReply?)
+    func finish(_ scope: TurnScope, hasChangedRecord: Bool, isAwaited: Bool, _ call: WireCall?, _ reply: StoredReply?)
         -> Finished
     {
+        let turn = scope.id
+        let method = hasChangedRecord ? nil : scope.method
         let needsSnapshot = isAwaited && copies?.needsSnapshot(after: method) == true && !kind.isConcurrent
         return state.withLock { state in
             if !state.turns.isEmpty { state.turns[turn] = nil }
@@ -69,7 +70,8 @@ extension Instance {
                 }
             }
             return Finished(
-                next: next, epoch: state.life.gate.epoch, growth: call == nil ? 0 : state.life.gate.replyBytes - before,
+                next: next, epoch: state.life.gate.epoch,
+                addedReplyBytes: call == nil ? 0 : state.life.gate.replyBytes - before,
                 takesSnapshot: takes, isPaused: next != nil && state.life.isPaused)
         }
     }

@@ -113,7 +113,7 @@ extension MoveWorld {
             owner: members.last.map { Self.names[$0] },
             own: own.child?.fact(runBegan: .zero, members: Set(members.map(Self.incarnation))) ?? .nothing,
             rivals: members.compactMap { other in own.read[other].map { Rival(node: Self.names[other], copy: $0) } },
-            serves: true, takesIn: true, mayStart: isInformed, mayGoOn: isInformed, movesToOwner: false)
+            serves: true, acceptsMoves: true, mayStart: isInformed, mayGoOn: isInformed, movesToOwner: false)
         facts.awaitsCount = true
         return facts
     }
