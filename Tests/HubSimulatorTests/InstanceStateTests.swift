@@ -163,7 +163,7 @@ struct InstanceStateTests {
         #expect(stage.reports.last == .ended(stage.id, .stopped) && stage.remains?.record?.sends == .stay)
     }
 
-    @Test("a stop is finished only by the owner, with its mark saved and its debts passed on", arguments: 0...4)
+    @Test("a stop is finished only by the owner, with its stop entry saved and its debts passed on", arguments: 0...4)
     func savedStop(failing: Int) {
         var stage = Stage()
         (stage.facts.copies, stage.facts.hasRecord, stage.facts.isOwned) = (.synchronous, true, failing != 3)

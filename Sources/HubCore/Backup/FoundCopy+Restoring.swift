@@ -12,9 +12,9 @@ extension FoundCopy {
         copy.state.gate = GateCopy(epoch: epoch, version: turns, since: epoch)
         // The backup may have an heir of this process. A process looks for its heir only if its lineage names a stop, so
         // name one at time zero, which supersedes no state.
-        let stop = FoundCopy.erased(at: .zero).mark
-        let marks = Set(earlier.map(\.mark) + [stop]).sorted { $0.epoch > $1.epoch }.prefix(Limits.earlierLineages)
-        copy.state.lineage = Lineage(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(marks))
+        let stop = FoundCopy.erased(at: .zero).point
+        let points = Set(earlier.map(\.point) + [stop]).sorted { $0.epoch > $1.epoch }.prefix(Limits.earlierLineages)
+        copy.state.lineage = Lineage(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(points))
         if child?.idle == nil {
             copy.child = nil
         } else if state.due != nil {

@@ -92,12 +92,12 @@ extension StartFault {
     private static let refusedWakes = Bottleneck.allCases.map { StartFault(.overloaded, $0.reason) }
 
     /// How the text of a fault begins if the kind cannot decode the state. Earlier releases show it as a thrown error.
-    package static let unreadableMark = "this release cannot read the saved state of "
+    package static let unreadablePrefix = "this release cannot read the saved state of "
 
     /// Why the start fails, if it does so for as long as this release runs.
     package var unreadable: String? {
         switch self {
-        case .initializerThrew(let text) where text.hasPrefix(Self.unreadableMark): text
+        case .initializerThrew(let text) where text.hasPrefix(Self.unreadablePrefix): text
         case .undecodableArguments(let text): "its arguments do not fit: \(text)"
         default: nil
         }

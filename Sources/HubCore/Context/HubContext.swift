@@ -21,7 +21,7 @@ struct HubContext: Equatable, Sendable {
     var decided = DecidedChunks()
     var traps = TrapWatch()
     var older = OlderMembers()
-    var restore = RestoreMark()
+    var restore = RestoreStatus()
 
     // What this node may do.
     var quorum: QuorumWatch

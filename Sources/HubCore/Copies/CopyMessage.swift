@@ -36,7 +36,7 @@ package enum CopyMessage: Equatable, Sendable {
     /// A state that the child's host may not know of.
     case stray(ChildID, FoundCopy)
     /// The reply to `stray` once the host's state covers it.
-    case covered(ChildID, Lineage.Mark)
+    case covered(ChildID, Lineage.Point)
     /// The ids of states that were set aside, and of those that were discarded since.
     case asideList([String], discarded: [String])
     case asideWanted([String])

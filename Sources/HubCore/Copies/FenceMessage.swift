@@ -8,7 +8,7 @@ package struct FenceQuestion: Equatable, Sendable {
     /// `.none` asks for no promise.
     package var epoch: Epoch
     /// The asking node has this state, so those that it covers are left out.
-    package var known: Lineage.Mark?
+    package var known: Lineage.Point?
     /// `false` asks only whether the promise still holds.
     package var reads = true
     /// The epoch is in use already, and members have changed since its first fence.

@@ -139,12 +139,12 @@ extension CopyVault {
 
     mutating func addStray(_ copy: FoundCopy, of child: ChildID) {
         let known = strays(of: child)
-        guard !known.contains(where: { $0.mark == copy.mark }) else { return }
+        guard !known.contains(where: { $0.point == copy.point }) else { return }
         set(Array((known.filter { !copy.covers($0) } + [copy]).suffix(Limits.waitingRivals)), of: child)
     }
 
     /// The last state of this node's own instance may be the only one with some updates.
-    mutating func markStray(of child: ChildID, on node: NodeName) {
+    mutating func noteStray(of child: ChildID, on node: NodeName) {
         guard let kept = all[child], kept.host == node, !strays(of: child).contains(where: { $0.covers(kept.copy) })
         else {
             return
@@ -152,8 +152,8 @@ extension CopyVault {
         addStray(kept.copy, of: child)
     }
 
-    mutating func dropStray(of child: ChildID, at mark: Lineage.Mark) {
-        set(strays(of: child).filter { $0.mark != mark }, of: child)
+    mutating func dropStray(of child: ChildID, at point: Lineage.Point) {
+        set(strays(of: child).filter { $0.point != point }, of: child)
     }
 
     mutating func dropStrays(of child: ChildID) { if !strays.isEmpty { strays[child] = nil } }

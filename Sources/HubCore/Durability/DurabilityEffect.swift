@@ -141,7 +141,7 @@ package enum StoreRequest: Sendable {
     case saveState(ChildID, FoundCopy)
     case erase(ChildID, at: Stamp)
     /// → `states`, including those that wait to be written. The journal of a state that `known` covers is not read.
-    case loadStates([ChildID], known: [ChildID: Lineage.Mark] = [:])
+    case loadStates([ChildID], known: [ChildID: Lineage.Point] = [:])
     /// Records in a shared store that lower epochs may acknowledge nothing. One that expires is a tombstone.
     case saveFence(ChildID, Epoch, expires: Bool)
     /// Saves a fence that expires, and the state unless the store has one after the version that was `read`.

@@ -58,7 +58,7 @@ package enum DurabilityEvent: Sendable {
     case altered(FlowID)
     /// A reply waits until the copies have these turns. Answered by ``DurabilityEffect/release(_:_:_:)``.
     case replyWaits(FlowID, Ticket, changed: UInt64)
-    /// The instance's last state has a stop mark.
+    /// The instance's last state has a stop entry.
     case stopping(FlowID)
     /// The instance lost quorum, so its waiting replies fail.
     case suspended(FlowID)

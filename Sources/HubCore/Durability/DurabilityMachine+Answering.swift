@@ -69,11 +69,11 @@ extension DurabilityMachine {
         readings[number]?.floor = nil
         let questions = readings[number]?.questions.map(\.question).filter(\.reads) ?? []
         guard !questions.isEmpty else { return finishReading(number, .states([:])) }
-        var known: [ChildID: Lineage.Mark] = [:]
+        var known: [ChildID: Lineage.Point] = [:]
         // Two questions about one child may know different states.
         if questions.contains(where: { $0.known != nil }) {
-            let marks = Dictionary(questions.map { ($0.child, $0.known) }) { $0 == $1 ? $0 : nil }
-            known = marks.compactMapValues(\.self)
+            let points = Dictionary(questions.map { ($0.child, $0.known) }) { $0 == $1 ? $0 : nil }
+            known = points.compactMapValues(\.self)
         }
         effects.append(.store(.reading(number), .loadStates(questions.map(\.child), known: known)))
     }
@@ -141,7 +141,7 @@ extension DurabilityMachine {
         let running = current[question.child].flatMap { flows[$0] }.flatMap { $0.latest(at: now) }
         var states: [FoundCopy] = []
         for copy in vault.states(of: question.child, at: now) + [running, stored].compactMap(\.self) {
-            guard copy.hasState || copy.isErased, question.known?.covers(copy.mark) != true,
+            guard copy.hasState || copy.isErased, question.known?.covers(copy.point) != true,
                 !states.contains(where: { $0.epoch == copy.epoch && !copy.isNewer(than: $0) && $0.covers(copy) })
             else { continue }
             states.append(copy)

@@ -104,7 +104,7 @@ extension DurabilityMachine {
             let spec = flow.child.idle == nil ? nil : flow.child
             vault.addStray(FoundCopy(state: apart(last, &flow), number: .max - 1, child: spec), of: child)
         }
-        if flow.standing == .outdated { vault.markStray(of: child, on: node) }
+        if flow.standing == .outdated { vault.noteStray(of: child, on: node) }
         offerStrays(of: child)
         watchVault()
     }
@@ -147,7 +147,7 @@ extension DurabilityMachine {
             return
         }
         guard flow.isLatestSafe || flow.source.isCopied(0) else { return }
-        if peer == node { vault.dropStray(of: flow.child.id, at: stray.mark) }
-        send(.covered(flow.child.id, stray.mark), to: peer)
+        if peer == node { vault.dropStray(of: flow.child.id, at: stray.point) }
+        send(.covered(flow.child.id, stray.point), to: peer)
     }
 }

@@ -62,7 +62,7 @@ extension DurabilityMachine {
         for peer in audience where !fence.answered.contains(peer) && (peer == node || roster.reports[peer] != nil) {
             guard fence.asked.insert(peer).inserted else { continue }
             var question = FenceQuestion(number: number, child: fence.child, epoch: fence.epoch)
-            question.known = fence.own?.mark ?? fence.retry?.known
+            question.known = fence.own?.point ?? fence.retry?.known
             question.isRepeated = fence.reach != nil
             question.reads = fence.reach.map { !isReached(peer, $0) } ?? true
             fences.unsent[peer, default: []].append(question)
@@ -141,7 +141,7 @@ extension DurabilityMachine {
 
     private mutating func loadFromSharedStore(_ number: UInt64) {
         guard let fence = fences.open[number] else { return }
-        let known = fence.own.map { [fence.child: $0.mark] } ?? [:]
+        let known = fence.own.map { [fence.child: $0.point] } ?? [:]
         askStore(.fence(number), .loadStates([fence.child], known: known))
     }
 

@@ -230,7 +230,7 @@ extension DurabilityMachine {
             if choice.winner == nil { vault.dropStrays(of: child.id) }
             return effects.append(.recovered(ticket, .found(choice.winner ?? (orTombstone ? choice.stop : nil))))
         }
-        let isOwn = choice.losers.isEmpty && fence.chosen == nil && choice.winner?.mark == fence.own?.mark
+        let isOwn = choice.losers.isEmpty && fence.chosen == nil && choice.winner?.point == fence.own?.point
         let isGuess = silent.count >= wantedCopies(of: child)
         if isGuess, !fence.activating.isHandedOver, settings.store != .shared {
             effects.append(.tell(.guessed(child.id, without: silent)))

@@ -85,7 +85,9 @@ extension DurabilityMachine {
         flow.plainRead = nil
         if !isRepeated {
             flow.lineage = fenced.lineage
-            if !flow.isLatestSafe, fenced.lineage.id != flow.latest?.mark.lineage { flow.lineage?.unchangedSince = nil }
+            if !flow.isLatestSafe, fenced.lineage.id != flow.latest?.point.lineage {
+                flow.lineage?.unchangedSince = nil
+            }
             let isEmpty = flow.lineage?.unchangedSince == .nothing
             let isAwaited = flow.fencesLate || (flow.policy.mayBeBlank && settings.wakesUnfenced)
             if isEmpty || isAwaited { effects.append(.fenced(flow.instance, isEmpty: isEmpty)) }

@@ -27,7 +27,7 @@ struct Fence: Sendable {
     /// The state that the host has.
     var own: FoundCopy?
     /// When the members that failed were asked again, and the latest state that had been found.
-    var retry: (began: Instant, known: Lineage.Mark)?
+    var retry: (began: Instant, known: Lineage.Point)?
     /// For a repeated fence, what the earlier ones reached.
     var reach: Reach?
     /// The members that were asked. This node's name stands for its own memory and store.
@@ -87,7 +87,9 @@ struct Fence: Sendable {
         guard copy.hasState || copy.isErased else { return }
         highest = max(highest, copy.epoch)
         // The instance's own snapshots say nothing new.
-        if copy.epoch == epoch || found.contains(where: { $0.mark == copy.mark && $0.number == copy.number }) { return }
+        if copy.epoch == epoch || found.contains(where: { $0.point == copy.point && $0.number == copy.number }) {
+            return
+        }
         found.append(copy)
     }
 
@@ -105,7 +107,7 @@ struct Fence: Sendable {
     /// - Returns: whether they are to be asked again.
     mutating func retriesFailed(at now: Instant) -> Bool {
         guard own == nil, retry == nil, !failed.isEmpty,
-            let latest = found.map(\.mark).max(by: { ($0.epoch, $0.turns) < ($1.epoch, $1.turns) })
+            let latest = found.map(\.point).max(by: { ($0.epoch, $0.turns) < ($1.epoch, $1.turns) })
         else { return false }
         retry = (now, latest)
         for node in failed { forget(node) }

@@ -56,7 +56,7 @@ struct Flow: Sendable {
     var latest: FoundCopy?
     var latestAt: Instant
     /// The number of the first snapshot that was like `latest`, and the turns of the last. Those after the first have
-    /// its mark, and a holder that has one of them is sent no other.
+    /// its point, and a holder that has one of them is sent no other.
     var same: (since: UInt64, turns: UInt64) = (.max, 0)
     /// Whether all holders have had a state with the bytes of `latest`.
     var isLatestSafe = true
@@ -90,7 +90,7 @@ struct Flow: Sendable {
     var rechecks = Rechecks()
     /// The turns that replies may have shown.
     var acknowledged: UInt64
-    /// Its last state has a stop mark, which no turn has made.
+    /// Its last state has a stop entry, which no turn has made.
     var isStopping = false
     /// It is outdated because its process was stopped elsewhere, and no state is left.
     var isErased = false
@@ -151,7 +151,7 @@ struct Flow: Sendable {
     /// Tells the next snapshot what all holders have. Without holders, every turn is answered at once.
     mutating func noteConfirmed() {
         guard let id = lineage?.id, let turns = source.keptVersion else { return }
-        lineage?.confirmed = Lineage.Mark(id, epoch, turns: turns)
+        lineage?.confirmed = Lineage.Point(id, epoch, turns: turns)
     }
 
     /// A new lineage that takes over from everything that the instance has written.
@@ -162,11 +162,11 @@ struct Flow: Sendable {
         var new = Lineage(Lineage.ID(epoch.stamp, number: lineages, copies: copies), era: era)
         (new.earlier, new.confirmed) = (lineage?.earlier ?? [], policy.isSynchronous ? lineage?.confirmed : nil)
         // Until its first snapshot, an instance that has merged states knows only the one that won.
-        let isAsLatest = isLatestSafe && latest.map { $0.epoch == epoch || $0.mark.lineage == lineage?.id } ?? true
-        new.unchangedSince = lineage?.unchangedSince ?? (isAsLatest ? latest?.mark ?? .nothing : nil)
-        if let latest { new.name(latest.mark) }
+        let isAsLatest = isLatestSafe && latest.map { $0.epoch == epoch || $0.point.lineage == lineage?.id } ?? true
+        new.unchangedSince = lineage?.unchangedSince ?? (isAsLatest ? latest?.point ?? .nothing : nil)
+        if let latest { new.name(latest.point) }
         // Before its fence, the instance has no right to cover what others wrote in that lineage.
-        if let lineage, standing == .serving { new.name(Lineage.Mark(lineage.id, epoch, turns: .max)) }
+        if let lineage, standing == .serving { new.name(Lineage.Point(lineage.id, epoch, turns: .max)) }
         return new
     }
 }

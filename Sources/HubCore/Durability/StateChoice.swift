@@ -3,8 +3,8 @@
 // The rule that decides which state a process starts from. A host fences and reads (see ``Fence``), and then chooses
 // among what it found.
 
-extension Lineage.Mark {
-    /// Whether everything that was acknowledged up to `other` is part of the state at this mark.
+extension Lineage.Point {
+    /// Whether everything that was acknowledged up to `other` is part of the state at this point.
     ///
     /// A stop covers all lineages.
     package func covers(_ other: Self) -> Bool {
@@ -21,19 +21,19 @@ extension Lineage.Mark {
 }
 
 extension Lineage {
-    /// Makes the lineage cover a mark. The least useful mark is forgotten beyond ``Limits/mostEarlierLineages``.
-    mutating func name(_ mark: Mark) {
-        let known = earlier.first { $0.lineage == mark.lineage && $0.covers(mark) }
-        earlier.removeAll { $0.lineage == mark.lineage }
-        earlier.insert(known ?? mark, at: 0)
+    /// Makes the lineage cover a point. The least useful point is forgotten beyond ``Limits/mostEarlierLineages``.
+    mutating func name(_ point: Point) {
+        let known = earlier.first { $0.lineage == point.lineage && $0.covers(point) }
+        earlier.removeAll { $0.lineage == point.lineage }
+        earlier.insert(known ?? point, at: 0)
         // An instance whose holders keep failing begins many lineages. They must not displace those of earlier
         // instances.
-        let own = earlier.indices.filter { earlier[$0].lineage.stamp == mark.lineage.stamp }
+        let own = earlier.indices.filter { earlier[$0].lineage.stamp == point.lineage.stamp }
         if own.count > Limits.earlierLineagesOfInstance, let oldest = own.last { earlier.remove(at: oldest) }
         keep(Limits.mostEarlierLineages)
     }
 
-    /// Forgets the least useful marks, but not the last stop.
+    /// Forgets the least useful points, but not the last stop.
     fileprivate mutating func keep(_ count: Int) {
         while earlier.count > count, let last = earlier.lastIndex(where: { $0.lineage != .stop }) {
             earlier.remove(at: last)
@@ -44,9 +44,9 @@ extension Lineage {
 }
 
 extension FoundCopy {
-    package var mark: Lineage.Mark {
+    package var point: Lineage.Point {
         isErased
-            ? Lineage.Mark(.stop, epoch, turns: .max) : Lineage.Mark(state.lineage?.id ?? .zero, epoch, turns: turns)
+            ? Lineage.Point(.stop, epoch, turns: .max) : Lineage.Point(state.lineage?.id ?? .zero, epoch, turns: turns)
     }
 
     /// Up to where the last stop of this id has erased its states.
@@ -64,7 +64,7 @@ extension FoundCopy {
     /// Whether this state may replace another.
     package func covers(_ other: FoundCopy) -> Bool {
         if other.isErased { return epoch >= other.epoch }
-        if covers(other.mark) { return true }
+        if covers(other.point) { return true }
         // A release without lineages drops the lineage of a state that it goes on from.
         if hasState, state.lineage == nil, mayFollow(other) { return true }
         return hasState && other.state.lineage?.unchangedSince.map(covers) ?? false
@@ -79,8 +79,8 @@ extension FoundCopy {
     /// All that can be told without lineages: it is not earlier, and has had no fewer turns.
     func mayFollow(_ other: FoundCopy) -> Bool { epoch >= other.epoch && turns >= other.turns }
 
-    private func covers(_ other: Lineage.Mark) -> Bool {
-        other == .nothing || mark.covers(other) || state.lineage?.earlier.contains { $0.covers(other) } ?? false
+    private func covers(_ other: Lineage.Point) -> Bool {
+        other == .nothing || point.covers(other) || state.lineage?.earlier.contains { $0.covers(other) } ?? false
     }
 }
 
@@ -93,7 +93,7 @@ package struct StateChoice: Equatable, Sendable {
     /// The latest tombstone.
     let stop: FoundCopy?
     /// Everything that was found, which the next state must cover.
-    private let found: [Lineage.Mark]
+    private let found: [Lineage.Point]
 
     /// - Parameters:
     ///   - own: the state that the host has in memory, which is preferred to an equal one.
@@ -107,7 +107,7 @@ package struct StateChoice: Equatable, Sendable {
             ($0.epoch, $0.turns, $0.number) > ($1.epoch, $1.turns, $1.number)
         }
         let all = (own.map { [$0] } ?? []) + others
-        found = (all + (stop.map { [$0] } ?? [])).map(\.mark)
+        found = (all + (stop.map { [$0] } ?? [])).map(\.point)
         self.stop = stop
         var living = all.filter { stop?.covers($0) != true }
         if answersFromStore, living.count > 1 {
@@ -122,7 +122,7 @@ package struct StateChoice: Equatable, Sendable {
         }
         heads.sort { ($0.turns, $0.epoch) > ($1.turns, $1.epoch) }
         winner = chosen ?? heads.first { head in !heads.contains { $0.succeeds(head) } }
-        losers = heads.filter { $0.mark != winner?.mark }
+        losers = heads.filter { $0.point != winner?.point }
     }
 
     /// The lineage that an instance writes after it has taken the winner.
@@ -135,21 +135,21 @@ package struct StateChoice: Equatable, Sendable {
         if let winner {
             let last = winner.state.lineage
             lineage.earlier = last?.earlier ?? []
-            lineage.unchangedSince = losers.isEmpty ? last?.unchangedSince ?? winner.mark : nil
+            lineage.unchangedSince = losers.isEmpty ? last?.unchangedSince ?? winner.point : nil
             // Then no silent keeper has an acknowledged state of that lineage that is later than the winner.
             if let last, last.era == era, silent < last.id.copies {
                 if last.id.copies == id.copies, losers.isEmpty {
                     lineage = last
                 } else {
-                    lineage.name(Lineage.Mark(last.id, epoch, turns: 0))
+                    lineage.name(Lineage.Point(last.id, epoch, turns: 0))
                 }
             }
         } else if silent < id.copies {
             // An earlier first state that was never acknowledged must not look like a fork.
             lineage.id = Lineage.ID(era, number: 0, copies: Int(id.copies))
         }
-        lineage.confirmed = winner?.mark
-        for mark in found.reversed() where mark.lineage != lineage.id { lineage.name(mark) }
+        lineage.confirmed = winner?.point
+        for point in found.reversed() where point.lineage != lineage.id { lineage.name(point) }
         // A silent keeper may have a copy of any ancestor.
         if silent == 0 { lineage.keep(max(Limits.earlierLineages, found.count + 2)) }
         return lineage

@@ -15,7 +15,7 @@ struct ReplyWindow: Hashable, Sendable {
     private var watermarks: [Incarnation: UInt64] = [:]
     private var forgotOthers = false
     /// The highest sequence evicted while there was no room for a watermark. Its caller may get one later.
-    private var highestUnmarked: UInt64 = 0
+    private var highestUntracked: UInt64 = 0
     private(set) var replyBytes = 0
     /// The requests that their callers may still send again, oldest first; `nil` stands for all.
     private var open: [RequestID]?
@@ -66,7 +66,7 @@ struct ReplyWindow: Hashable, Sendable {
         order.removeFirst(request)
         if kept != .gone { whole.removeFirst(request) }
         replyBytes -= kept.byteCount
-        mark(request.caller, request.sequence, within: limits)
+        raiseWatermark(request.caller, request.sequence, within: limits)
         if let place = open?.firstIndex(of: request) { open?.remove(at: place) }
         if let place = settled.firstIndex(where: { $0.caller == request.caller && $0.sequence <= request.sequence }) {
             settled.remove(at: place)
@@ -113,13 +113,13 @@ struct ReplyWindow: Hashable, Sendable {
         }
     }
 
-    private mutating func mark(_ caller: Incarnation, _ sequence: UInt64, within limits: GateLimits) {
+    private mutating func raiseWatermark(_ caller: Incarnation, _ sequence: UInt64, within limits: GateLimits) {
         if let index = watermarks.index(forKey: caller) {
             watermarks.values[index] = max(watermarks.values[index], sequence)
         } else if makeRoom(within: limits) {
-            watermarks[caller] = max(sequence, highestUnmarked)
+            watermarks[caller] = max(sequence, highestUntracked)
         } else if sequence != .max {
-            highestUnmarked = max(sequence, highestUnmarked)
+            highestUntracked = max(sequence, highestUntracked)
         }
     }
 
@@ -147,7 +147,7 @@ extension Deque where Element: Equatable {
 extension ReplyWindow {
     init(_ copy: GateCopy, within limits: GateLimits) {
         forgotOthers = copy.forgotOthers
-        for watermark in copy.watermarks { mark(watermark.caller, watermark.sequence, within: limits) }
+        for watermark in copy.watermarks { raiseWatermark(watermark.caller, watermark.sequence, within: limits) }
         for remembered in copy.replies { insert(remembered.request, remembered.reply) }
         evict(to: limits)
     }
@@ -157,9 +157,9 @@ extension ReplyWindow {
         for request in open ?? Array(order) {
             if let reply = replies[request] { copy.replies.append(RememberedReply(request: request, reply: reply)) }
         }
-        for mark in settled {
-            let sequence = max(mark.sequence, watermarks[mark.caller] ?? highestUnmarked)
-            copy.watermarks.append(Watermark(caller: mark.caller, sequence: sequence))
+        for watermark in settled {
+            let sequence = max(watermark.sequence, watermarks[watermark.caller] ?? highestUntracked)
+            copy.watermarks.append(Watermark(caller: watermark.caller, sequence: sequence))
         }
         for (caller, sequence) in watermarks where !settled.contains(where: { $0.caller == caller }) {
             copy.watermarks.append(Watermark(caller: caller, sequence: sequence))

@@ -20,7 +20,7 @@ package enum HubEvent: Equatable, Sendable {
     case emptyAsked(deadline: Duration)
     /// Whether a peer runs release 1.1. Arrives before the peer's messages.
     case releaseSeen(NodeName, isOlder: Bool)
-    indirect case restoreMarked(RestoreMark)
+    indirect case restoreChanged(RestoreStatus)
     /// Treat the current members as the whole cluster.
     case clusterSizeReset
     case timePassed

@@ -245,7 +245,7 @@ extension HubMachine {
         }
         if nodes.isEmpty { placer.noteOwned(recorded.slot, &hub) }
         let state = ItemState.starting(
-            stamp: recorded.stamp, mark: recorded.mark.number, isOurs: !request.isDeclared, isFirst: true)
+            stamp: recorded.stamp, position: recorded.position.number, isOurs: !request.isDeclared, isFirst: true)
         hub.decided.set(state, of: place, slot: recorded.slot)
         acknowledgements.watch(recorded.slot, place, &hub)
         reconcile(recorded.slot)  // start in this step, so that the copy is replicated with the desired record
@@ -307,9 +307,10 @@ extension HubMachine {
         }
         hosting.joinStart(of: slot, request.demand(at: hub.now))
         // Replicate the record again, whichever node wrote it, because the answer counts its holders.
-        let mark = hub.registry.tellAgain(slot).number
+        let position = hub.registry.tellAgain(slot).number
         let state = ItemState.starting(
-            stamp: hub.registry.stamp(of: slot), mark: mark, isOurs: isOurs && !request.isDeclared, isFirst: isFirst)
+            stamp: hub.registry.stamp(of: slot), position: position, isOurs: isOurs && !request.isDeclared,
+            isFirst: isFirst)
         hub.decided.set(state, of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
         reconcile(slot)
@@ -354,8 +355,8 @@ extension HubMachine {
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }
-        if let host = item.host { return watchMove(slot, recorded.stamp, recorded.mark, to: host, place) }
-        acknowledgements.awaitHolders(.changed(holders: 1), recorded.stamp, recorded.mark, slot, place, &hub)
+        if let host = item.host { return watchMove(slot, recorded.stamp, recorded.position, to: host, place) }
+        acknowledgements.awaitHolders(.changed(holders: 1), recorded.stamp, recorded.position, slot, place, &hub)
     }
 
     private func takes(_ host: NodeName, _ kind: ProcessKind) -> Bool {
@@ -363,17 +364,17 @@ extension HubMachine {
     }
 
     private mutating func watchMove(
-        _ slot: Slot, _ stamp: Stamp, _ mark: DesiredMark, to host: NodeName, _ place: ItemPlace
+        _ slot: Slot, _ stamp: Stamp, _ position: LogPosition, to host: NodeName, _ place: ItemPlace
     ) {
-        hub.decided.set(.moving(stamp: stamp, mark: mark.number, to: host), of: place, slot: slot)
+        hub.decided.set(.moving(stamp: stamp, position: position.number, to: host), of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
         reconcile(slot)
     }
 
     /// Restarts a child. The requester is answered when the next instance runs or fails to start.
     mutating func restart(_ slot: Slot, _ place: ItemPlace) {
-        let mark = hub.registry.tellAgain(slot).number
-        let state = ItemState.starting(stamp: hub.registry.stamp(of: slot), mark: mark, isOurs: false)
+        let position = hub.registry.tellAgain(slot).number
+        let state = ItemState.starting(stamp: hub.registry.stamp(of: slot), position: position, isOurs: false)
         hub.decided.set(state, of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
         if !hosting.endWait(of: slot, &hub) { hosting.endToRestart(slot, &hub) }

@@ -41,7 +41,7 @@ extension HubMachine {
         if case .ended(let scope)? = hub.registry.stopReason(of: slot), hub.registry.stamp(of: slot) > request.stamp,
             !request.work.isUndo, hub.savesStop(of: item.child, slot)
         {
-            // A successor may have found the mark of this very stop.
+            // A successor may have found the stop entry of this very stop.
             let sharesStore = hub.settings.sharesStore
             hub.stopDesiring(
                 of: slot,
@@ -115,21 +115,21 @@ extension HubMachine {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }
         if !request.work.isUndo { forgive(child, withKind: false) }
-        watchStop(recorded.slot, place, mark: recorded.mark)
+        watchStop(recorded.slot, place, position: recorded.position)
     }
 
     /// Answers an operation once the members know of the child's tombstone.
-    private mutating func watchStop(_ slot: Slot, _ place: ItemPlace, mark: DesiredMark? = nil) {
+    private mutating func watchStop(_ slot: Slot, _ place: ItemPlace, position: LogPosition? = nil) {
         defer { reconcile(slot) }
         guard hub.registry.isListed(slot) else {
             let erased = Stamp(erasingUpTo: hub.registry.erasedUntil(slot))
             return acknowledgements.say(.decided(.stopped(hosts: [hub.node], holders: 0), stamp: erased), place, &hub)
         }
         var hosts = hub.possibleHosts(of: slot)
-        if mark == nil, hosts.isEmpty { hosts = [hub.node] }
+        if position == nil, hosts.isEmpty { hosts = [hub.node] }
         for host in hosts { hub.registry.tellDirectly(host, at: hub.now) }
-        let mark = mark ?? hub.registry.tellAgain(slot)
-        let state = ItemState.stopping(stamp: hub.registry.stamp(of: slot), mark: mark.number, hosts: hosts)
+        let position = position ?? hub.registry.tellAgain(slot)
+        let state = ItemState.stopping(stamp: hub.registry.stamp(of: slot), position: position.number, hosts: hosts)
         hub.decided.set(state, of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
     }

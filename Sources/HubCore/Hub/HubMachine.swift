@@ -158,7 +158,7 @@ package struct HubMachine: Machine, Equatable {
             guard hub.older.see(node, isOlder: isOlder), isBorn else { break }
             compareMembers()
             beginSweep()
-        case .restoreMarked(let mark): hub.restore = mark
+        case .restoreChanged(let status): hub.restore = status
         case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)

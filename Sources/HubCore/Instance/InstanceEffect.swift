@@ -41,7 +41,7 @@ package indirect enum InstanceEffect: Sendable {
     case altered
     /// The answer to `snapshotAsked`.
     case snapshot(Result<HandedState, SealFault>, reader: UInt64?)
-    /// Its next state has the stop mark, which only a confirmed fence may vouch for.
+    /// Its next state has the stop entry, which only a confirmed fence may vouch for.
     case stopping
     case copyLast(HandedState)
 
@@ -53,7 +53,7 @@ package indirect enum InstanceEffect: Sendable {
     package enum Work: Sendable {
         /// `stateTaken`
         case takeState
-        /// `stateTaken`, with the stop mark. The record passes nothing on by itself from now on.
+        /// `stateTaken`, with the stop entry. The record passes nothing on by itself from now on.
         case takeStoppedState(leavesKeys: Bool)
         /// Give the heir what the record owes.
         case passOnDebts

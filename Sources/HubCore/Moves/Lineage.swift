@@ -8,14 +8,14 @@ package struct Lineage: Hashable, Sendable {
     /// The era of the roster in which the lineage began.
     package var era: Stamp
     /// The lineages that this one took over from, the most useful first.
-    package var earlier: [Mark]
-    /// Set while the state is still the one at this mark, and so adds nothing to it.
-    package var unchangedSince: Mark?
+    package var earlier: [Point]
+    /// Set while the state is still the one at this point, and so adds nothing to it.
+    package var unchangedSince: Point?
     /// The last state that all holders had acknowledged when this one was taken, or else the one that its instance
     /// began with. Only for synchronous kinds, whose replies wait for the holders.
-    package var confirmed: Mark?
+    package var confirmed: Point?
 
-    package init(_ id: ID, era: Stamp, earlier: [Mark] = [], unchangedSince: Mark? = nil) {
+    package init(_ id: ID, era: Stamp, earlier: [Point] = [], unchangedSince: Point? = nil) {
         self.id = id
         self.era = era
         self.earlier = earlier
@@ -43,7 +43,7 @@ package struct Lineage: Hashable, Sendable {
     }
 
     /// A place in a lineage. It stands for the states of that lineage up to there.
-    package struct Mark: Hashable, Sendable {
+    package struct Point: Hashable, Sendable {
         package var lineage: ID
         package var epoch: Epoch
         package var turns: UInt64
@@ -55,7 +55,7 @@ package struct Lineage: Hashable, Sendable {
         }
 
         /// The place before the first state of a process.
-        package static let nothing = Mark(.zero, .none, turns: 0)
+        package static let nothing = Point(.zero, .none, turns: 0)
     }
 }
 

@@ -17,12 +17,12 @@ package struct HolderQueue: Equatable, Sendable {
         package var item: ItemPlace
         package var slot: Slot
         /// What a member must have acknowledged to count as a holder.
-        package var mark: UInt64
+        package var position: UInt64
 
-        package init(item: ItemPlace, slot: Slot, mark: UInt64) {
+        package init(item: ItemPlace, slot: Slot, position: UInt64) {
             self.item = item
             self.slot = slot
-            self.mark = mark
+            self.position = position
         }
     }
 
@@ -38,11 +38,13 @@ package struct HolderQueue: Equatable, Sendable {
 
     /// Removes up to `limit` entries whose record is sufficiently replicated.
     ///
-    /// - Parameter isHeld: whether enough members hold the record written at this mark.
+    /// - Parameter isHeld: whether enough members hold the record written at this position.
     package mutating func take(limit: Int, _ isHeld: (UInt64, NodeName) -> Bool) -> [Entry] {
         var taken: [Entry] = []
         for place in lines.indices {
-            while taken.count < limit, let entry = lines[place].entries.first, isHeld(entry.mark, lines[place].asker) {
+            while taken.count < limit, let entry = lines[place].entries.first,
+                isHeld(entry.position, lines[place].asker)
+            {
                 taken.append(lines[place].entries.removeFirst())
             }
         }

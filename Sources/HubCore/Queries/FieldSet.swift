@@ -7,7 +7,7 @@
 /// With `sortedBy`, each entry has a twin that ends with the other field's value. An entry of a *compound* index has
 /// the values of all its fields. Two more entries have only a tag of the kind.
 ///
-/// A field whose value hashes unlike its raw value also has a *mark*, which is searched like another field.
+/// A field whose value hashes unlike its raw value also has a *flag*, which is searched like another field.
 package struct FieldSet: Sendable {
     /// With the space before it.
     package static let tagBytes = 12
@@ -30,9 +30,9 @@ package struct FieldSet: Sendable {
     package let kindTag: [UInt8]
     /// Its entries list the kind. A node of 1.2 may add one of `kindTag` to an entity that queries leave out.
     let listTag: [UInt8]
-    /// Whether these are the tags of release 1.2, which wrote no marks.
+    /// Whether these are the tags of release 1.2, which wrote no flags.
     package let isFormer: Bool
-    /// The fields, and then their marks.
+    /// The fields, and then their flags.
     let members: [Member]
     /// Those that the kind declares apart from its fields.
     let compounds: [Index]
@@ -103,8 +103,8 @@ package struct FieldSet: Sendable {
 
     static func tag(_ kind: ProcessKind, _ shapes: [FieldShape], _ version: String? = nil) -> [UInt8] {
         let names = shapes.map { "\t\($0.name)\t\($0.scalar.rawValue)\($0.isList ? "s" : "")" }
-        let marked = shapes.map { $0.operators.hashesAsRaw == nil ? "" : "\t\($0.name)" }.joined()
-        let suffix = version.map { "\n\($0)\(marked)" } ?? ""
+        let flagged = shapes.map { $0.operators.hashesAsRaw == nil ? "" : "\t\($0.name)" }.joined()
+        let suffix = version.map { "\n\($0)\(flagged)" } ?? ""
         let hash = XXHash64.hash(kind.rawValue + names.joined() + suffix)
         return [space] + (0..<tagBytes - 1).map { 0x30 + UInt8(hash >> (6 * $0) & 63) }
     }
@@ -137,7 +137,7 @@ package struct FieldSet: Sendable {
             } else {
                 add(member, of: values, to: &row.entries) { value.write(to: &$0) }
             }
-            if !shapes[field].indexes(value) { row.entries += members[mark(of: field)].tag + FieldValue.none.bytes }
+            if !shapes[field].indexes(value) { row.entries += members[flag(of: field)].tag + FieldValue.none.bytes }
             row.json += member.jsonKey
             value.write(json: &row.json)
         }
@@ -155,7 +155,7 @@ package struct FieldSet: Sendable {
         return row
     }
 
-    package func mark(of field: Int) -> Int { shapes.count + field }
+    package func flag(of field: Int) -> Int { shapes.count + field }
 
     /// The list of the kind, each field's own index, and then the compound ones.
     var indexes: [Index] {

@@ -30,7 +30,7 @@ package struct IndexSearch: Sendable {
 ///
 /// An index knows only bytes. If a field's type has its own operators and few values, there is a search for each value
 /// that they accept. Whatever else the index cannot decide is left out, and decided by reading the matches' states.
-/// Entities with a mark get searches of their own, so an entity whose state is needed may be found twice.
+/// Entities with a flag get searches of their own, so an entity whose state is needed may be found twice.
 package struct IndexPlan: Sendable {
     /// The gaps are those of the first.
     package var searches: [IndexSearch] = []
@@ -71,7 +71,7 @@ extension QueryMachine {
         return listed
     }
 
-    /// The fields whose raw values stand in for their type's `==`. That is wrong for entities with a mark.
+    /// The fields whose raw values stand in for their type's `==`. That is wrong for entities with a flag.
     package var fieldsEquatedAsRaw: [Int] {
         let equated = terms.conditions.filter { condition in
             let shape = fields.shapes[condition.field]
@@ -85,7 +85,7 @@ extension QueryMachine {
     ///
     /// - Parameters:
     ///   - indexed: has the tags to search.
-    ///   - stored: all values in the index, for those ``fieldsToList`` that have few, and for marks.
+    ///   - stored: all values in the index, for those ``fieldsToList`` that have few, and for flags.
     ///   - unfilled: the tags of compound indexes that are not to be used.
     package func plans(in indexed: FieldSet, stored: [Int: [[UInt8]]], without unfilled: [[UInt8]]) -> [IndexPlan] {
         let choices = choices(among: stored)
@@ -94,10 +94,10 @@ extension QueryMachine {
             let needsOperator = fields.shapes[condition.field].needsOperator(for: condition)
             if needsOperator || condition.isLong { plan.undecided.append(condition.field) }
         }
-        let marked = fieldsEquatedAsRaw.filter {
-            !indexed.isFormer && choices[0][$0] == nil && stored[fields.mark(of: $0)]?.isEmpty != true
+        let flagged = fieldsEquatedAsRaw.filter {
+            !indexed.isFormer && choices[0][$0] == nil && stored[fields.flag(of: $0)]?.isEmpty != true
         }
-        plan.undecided += marked
+        plan.undecided += flagged
         plan.needsAll = terms.limit == nil && !plan.undecided.isEmpty
         if let sort = terms.sort, ownOrder != nil, choices[0][sort] == nil {
             plan.undecided.append(sort)
@@ -115,8 +115,8 @@ extension QueryMachine {
         var paths = indexed.paths(for: conditions(with: choices[0]), sort: sort).filter {
             !unfilled.contains($0.index.tag)
         }
-        // A path that covers a marked field may be the worst for the search for that mark.
-        if marked.isEmpty { paths = paths.promising(stopsEarly: stopsEarly) }
+        // A path that covers a flagged field may be the worst for the search for that flag.
+        if flagged.isEmpty { paths = paths.promising(stopsEarly: stopsEarly) }
         let blank = IndexSearch(fields: indexed, isDescending: terms.isDescending, limit: limit)
         return paths.sorted { rank($0) < rank($1) }.map { path in
             var plan = plan
@@ -124,7 +124,7 @@ extension QueryMachine {
             for choice in choices {
                 let start = plan.needsAll ? [] : start(with: choice)
                 plan.searches += blank.following(
-                    path, conditions(with: choice), marked: marked, sort: sort, after: start)
+                    path, conditions(with: choice), flagged: flagged, sort: sort, after: start)
             }
             return plan
         }
@@ -187,18 +187,18 @@ extension QueryMachine {
 }
 
 extension IndexSearch {
-    /// The search for the conditions, and one for each mark, which stands in for the conditions of all marked fields.
+    /// The search for the conditions, and one for each flag, which stands in for the conditions of all flagged fields.
     fileprivate func following(
-        _ path: IndexPath, _ conditions: [QueryTerms.Condition], marked: [Int], sort: Int?, after start: [UInt8]
+        _ path: IndexPath, _ conditions: [QueryTerms.Condition], flagged: [Int], sort: Int?, after start: [UInt8]
     ) -> [IndexSearch] {
         var usual = self
         usual.follow(path, conditions, sort: sort, after: start)
-        let ignored = Set(conditions.indices.filter { marked.contains(conditions[$0].field) })
+        let ignored = Set(conditions.indices.filter { flagged.contains(conditions[$0].field) })
         return [usual]
-            + marked.map(fields.mark).map { mark in
-                let conditions = conditions + [QueryTerms.Condition(mark, .equal, .none)]
-                let marks = FieldSet.Index(tag: fields.members[mark].tag, fields: [mark])
-                let own = path.covered.isDisjoint(with: ignored) ? nil : IndexPath(marks, conditions, sort: sort)
+            + flagged.map(fields.flag).map { flag in
+                let conditions = conditions + [QueryTerms.Condition(flag, .equal, .none)]
+                let flags = FieldSet.Index(tag: fields.members[flag].tag, fields: [flag])
+                let own = path.covered.isDisjoint(with: ignored) ? nil : IndexPath(flags, conditions, sort: sort)
                 var search = self
                 search.follow(own ?? path, conditions, ignoring: ignored, sort: sort, after: start)
                 return search

@@ -22,7 +22,7 @@ struct RecordEnding: Sendable {
     var isPostponed = false
     /// The process has delivered what it will, and may end.
     var isDue = false
-    /// The outbox is as in the state with the stop mark. No attempt changes it, because a successor would not know.
+    /// The outbox is as in the state with the stop entry. No attempt changes it, because a successor would not know.
     var isFrozen = false
     /// What it has not saved may never have happened.
     var isInDoubt = false
@@ -70,10 +70,10 @@ extension Agenda {
         if !step.stops, until > now { Instant.lower(&step.wake, to: until) }
     }
 
-    /// Call this before the state with the stop mark is taken.
+    /// Call this before the state with the stop entry is taken.
     package mutating func freeze(for heir: SystemTarget?, leavesKeys: Bool) {
         (ending.heir, ending.isFrozen) = (heir, heir != nil)
-        for change in state.stopMark(leavesKeys: leavesKeys) { apply(change) }
+        for change in state.stopEntry(leavesKeys: leavesKeys) { apply(change) }
     }
 
     /// Takes out what goes to the heir.
@@ -197,7 +197,7 @@ extension LibraryState {
     /// The changes that make this the last state of a stopped process.
     ///
     /// - Parameter leavesKeys: whether a stop from outside keeps the keys.
-    package func stopMark(leavesKeys: Bool) -> [RecordChange] {
+    package func stopEntry(leavesKeys: Bool) -> [RecordChange] {
         if hasLeftSends { return [] }
         if isStopAsked || leavesKeys { return [.sendsLeft] }
         return [.keysForgotten(keys.count), .digests([], dropped: digests.count, horizon: 0), .sendsLeft]

@@ -262,7 +262,7 @@ package enum RecordChange: Equatable, Sendable {
     case eventsDropped(Int)
     /// The process has asked for its stop, which waits for its sends.
     case stopAsked
-    /// The stop mark: the process is stopped, and its heir may have its sends.
+    /// The stop entry: the process is stopped, and its heir may have its sends.
     case sendsLeft
 }
 

@@ -14,7 +14,7 @@ struct CopyRow: Equatable, Sendable {
     var target = UInt32.none
     var slice: UInt16 = 0
     var status = Status.active
-    /// Bits: `goesOn`, `isMarked` (a cursor may point here) and `isLoose`.
+    /// Bits: `goesOn`, `mayHaveCursor` and `isLoose`.
     var flags: UInt8 = 0
 
     /// The raw values are used on the wire.
@@ -33,7 +33,7 @@ struct CopyRow: Equatable, Sendable {
         set { flags = newValue ? flags | 1 : flags & ~1 }
     }
 
-    var isMarked: Bool {
+    var mayHaveCursor: Bool {
         get { flags & 2 != 0 }
         set { flags = newValue ? flags | 2 : flags & ~2 }
     }

@@ -27,7 +27,7 @@ extension Registry {
         guard peers[place].answered.map({ $0.round < theirs.round }) ?? true else { return }
         let target = theirs.slices.first { $0.hubRun.birth == peers[place].birth }?.number ?? 0
         peers[place].answered = RegistryPeer.Answered(
-            round: theirs.round, mark: log.last, sliceTarget: target, horizon: theirs.horizon)
+            round: theirs.round, position: log.last, sliceTarget: target, horizon: theirs.horizon)
         if peers[place].round == nil, peers[place].isExchanged || node > peers[place].name {
             peers[place].roundDue = max(peers[place].roundDue, now.advanced(by: patience(place)))
         }
@@ -45,11 +45,11 @@ extension Registry {
         // Only an exchange that this node starts can resolve vacancies.
         if !hasVacancies(of: peers[place].incarnation) {
             peers[place].round = nil
-            if answered.mark >= peers[place].base {
+            if answered.position >= peers[place].base {
                 peers[place].roundDue = nextRound(place, at: now).advanced(by: patience(place))
             }
         }
-        complete(place, horizon: answered.horizon, mark: answered.mark, at: now, into: &actions)
+        complete(place, horizon: answered.horizon, position: answered.position, at: now, into: &actions)
     }
 
     mutating func answer(

@@ -123,7 +123,7 @@ extension Registry {
         } else {
             let linked = slices[Int(copies[place].slice)].link(place, digest(place))
             tail = linked.tail
-            if linked.isFirst { copies[place].isMarked = true }
+            if linked.isFirst { copies[place].mayHaveCursor = true }
         }
         copies[place].previous = tail
         copies[place].next = .none
@@ -134,7 +134,7 @@ extension Registry {
         work.count()
         let row = copies[place]
         let slice = Int(row.slice)
-        if row.isMarked { leave(place, row) }
+        if row.mayHaveCursor { leave(place, row) }
         if row.previous == .none {
             if row.isLoose { slices[slice].loose.head = row.next } else { slices[slice].list.head = row.next }
         } else {
@@ -152,12 +152,12 @@ extension Registry {
 
     /// Moves the cursors that point at a row to its neighbour.
     private mutating func leave(_ place: UInt32, _ row: CopyRow) {
-        copies[place].isMarked = false
+        copies[place].mayHaveCursor = false
         if slices[Int(row.slice)].resync?.first == place {
             slices[Int(row.slice)].resync?.first = row.next
-            if row.next != .none { copies[row.next].isMarked = true }
+            if row.next != .none { copies[row.next].mayHaveCursor = true }
         }
         for peer in peers.indices { peers[peer].leave(place, for: row.previous, in: row.slice) }
-        if row.previous != .none { copies[row.previous].isMarked = true }
+        if row.previous != .none { copies[row.previous].mayHaveCursor = true }
     }
 }

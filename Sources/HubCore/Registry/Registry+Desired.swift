@@ -25,12 +25,12 @@ extension Registry {
         var desiredEntry = DesiredChild(
             id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
         desiredEntry.scope = scope
-        guard write(desiredEntry, to: slot, mark: log.last + 1, as: exposure, at: now) else {
+        guard write(desiredEntry, to: slot, position: log.last + 1, as: exposure, at: now) else {
             free(slot)
             return nil
         }
         touch(slot)
-        return RecordedEntry(slot: slot, stamp: desiredEntry.stamp, mark: enter(slot))
+        return RecordedEntry(slot: slot, stamp: desiredEntry.stamp, position: enter(slot))
     }
 
     /// Writes a tombstone, as ``setDesired(_:since:for:origin:scope:at:into:)`` does.
@@ -44,8 +44,8 @@ extension Registry {
             as: isUnlisted ? .unlisted : .listed, now, into: &actions)
     }
 
-    /// Replicates the entry again with the same stamp. The returned mark tracks the acknowledgements.
-    package mutating func tellAgain(_ slot: Slot) -> DesiredMark { enter(slot) }
+    /// Replicates the entry again with the same stamp. The returned position tracks the acknowledgements.
+    package mutating func tellAgain(_ slot: Slot) -> LogPosition { enter(slot) }
 
     /// The result of merging a received entry.
     package enum Taken: Hashable, Sendable {
@@ -80,7 +80,7 @@ extension Registry {
             return .refused
         }
         if keepsRunning(slot, despite: desiredEntry, at: now, into: &actions) { return .older(slot) }
-        guard write(desiredEntry, to: slot, mark: 0, at: now) else {
+        guard write(desiredEntry, to: slot, position: 0, at: now) else {
             free(slot)
             return .refused
         }
@@ -228,23 +228,23 @@ extension Registry {
         return nil
     }
 
-    private mutating func enter(_ slot: Slot) -> DesiredMark {
-        guard isListed(slot) else { return DesiredMark(0) }
+    private mutating func enter(_ slot: Slot) -> LogPosition {
+        guard isListed(slot) else { return LogPosition(0) }
         hasNews = true
         defer { log.trim(upTo: log.last - min(log.last, UInt64(settings.logRows))) }
-        return DesiredMark(log.append(slot.index))
+        return LogPosition(log.append(slot.index))
     }
 
     /// - Returns: whether there was room for it.
     private mutating func write(
-        _ desiredEntry: DesiredChild, to slot: Slot, mark: UInt64, as exposure: Exposure = .listed, at now: Instant
+        _ desiredEntry: DesiredChild, to slot: Slot, position: UInt64, as exposure: Exposure = .listed, at now: Instant
     ) -> Bool {
         var kind = desiredEntries[slot.index].kind
         if case .running(let child, _) = desiredEntry.content {
             guard let number = kinds.number(of: child.kind) else { return false }
             kind = number
         }
-        let (shutdown, history) = (shutdown(of: slot), history(after: slot, for: desiredEntry, isOwn: mark != 0))
+        let (shutdown, history) = (shutdown(of: slot), history(after: slot, for: desiredEntry, isOwn: position != 0))
         if exposure == .listed, !isListed(slot) { listCopy(of: slot) }
         erase(slot)
         work.count()
@@ -266,7 +266,7 @@ extension Registry {
                 break
             }
             let due = now.advanced(by: settings.tombstoneLifetime)
-            tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, mark: mark))
+            tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, position: position))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):
             fill(slot, child, placedOn, since: since, history: history)

@@ -5,7 +5,7 @@
 extension Registry {
     mutating func beginRound(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
         let round = ExchangeRound(
-            number: nextNumber(), mark: log.last, horizon: horizon, retryAt: now.advanced(by: settings.resend * 2))
+            number: nextNumber(), position: log.last, horizon: horizon, retryAt: now.advanced(by: settings.resend * 2))
         peers[place].round = round
         peers[place].roundDue = nextRound(place, at: now)
         actions.append(.send(message(.compare(summary(round.number))), to: peers[place].name))
@@ -125,7 +125,7 @@ extension Registry {
         peers[place].round = nil
         fillVacancies(of: peers[place].incarnation, before: round.number)
         actions.append(.send(message(.completed(round: round.number, horizon: round.horizon)), to: name))
-        complete(place, horizon: theirs.horizon, mark: round.mark, at: now, into: &actions)
+        complete(place, horizon: theirs.horizon, position: round.position, at: now, into: &actions)
     }
 
     /// Ends an exchange that did not complete. The next one begins soon if wakes or a takeover wait for it.
@@ -141,7 +141,7 @@ extension Registry {
 
     /// Records a successful exchange, on either side.
     mutating func complete(
-        _ place: Int, horizon: Stamp, mark: UInt64, at now: Instant, into actions: inout [RegistryAction]
+        _ place: Int, horizon: Stamp, position: UInt64, at now: Instant, into actions: inout [RegistryAction]
     ) {
         let name = peers[place].name
         peers[place].abandonedRounds = 0
@@ -150,9 +150,9 @@ extension Registry {
             if settings.passesOn { met(place, at: now) }
         }
         raise(horizon, from: name, at: now, into: &actions)
-        if mark > peers[place].exchangedMark {
-            peers[place].exchangedMark = mark
-            actions.append(.held(name, upTo: DesiredMark(mark)))
+        if position > peers[place].exchangedUpTo {
+            peers[place].exchangedUpTo = position
+            actions.append(.held(name, upTo: LogPosition(position)))
         }
         actions.append(.exchanged(name))
         becomeReady(if: peers[place].isReady || hasExchangedWithAll, into: &actions)

@@ -139,11 +139,11 @@ extension Registry {
         }
     }
 
-    /// Records that an entry up to `mark` was erased before it was sent, or was rejected. Receipts prove nothing about
+    /// Records that an entry up to `position` was erased before it was sent, or was rejected. Receipts prove nothing about
     /// it, so this schedules an exchange to find out what the peer holds.
-    mutating func leaveOut(_ mark: UInt64, for place: Int, at now: Instant) {
-        guard mark > peers[place].exchangedMark else { return }
-        peers[place].base = max(peers[place].base, mark)
+    mutating func leaveOut(_ position: UInt64, for place: Int, at now: Instant) {
+        guard position > peers[place].exchangedUpTo else { return }
+        peers[place].base = max(peers[place].base, position)
         peers[place].roundDue = now
     }
 
@@ -163,7 +163,7 @@ extension Registry {
         peers[place].base = log.last
         peers[place].desiredSent = log.last
         peers[place].desiredAcknowledged = log.last
-        peers[place].exchangedMark = 0
+        peers[place].exchangedUpTo = 0
         peers[place].round = nil
         peers[place].roundDue = now
     }
@@ -275,7 +275,7 @@ extension Registry {
         var place = stream.cursor == .none ? slices[Int(stream.slice)].list.head : copies[stream.cursor].next
         var removal = firstRemoval(after: max(range.from, range.trimmed), in: removals)
         let most = room.looked + 4 * settings.messageRows
-        defer { mark(stream.cursor) }
+        defer { noteCursor(at: stream.cursor) }
         while room.hasSpace, room.looked < most {
             room.looked += 1
             let live = place == .none ? UInt64.max : copies[place].number
@@ -297,8 +297,8 @@ extension Registry {
         return place == .none && removal >= removals.count
     }
 
-    private mutating func mark(_ place: UInt32) {
-        if place != .none { copies[place].isMarked = true }
+    private mutating func noteCursor(at place: UInt32) {
+        if place != .none { copies[place].mayHaveCursor = true }
     }
 
     private func firstRemoval(after number: UInt64, in removals: Deque<Slice.Removal>) -> Int {
@@ -322,7 +322,7 @@ extension Registry {
             steps -= 1
         }
         if steps == 0 { stream.cursor = .none }
-        mark(stream.cursor)
+        noteCursor(at: stream.cursor)
         return stream
     }
 }

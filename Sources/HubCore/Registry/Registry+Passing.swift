@@ -78,7 +78,7 @@ extension Registry {
     package mutating func tellDirectly(_ name: NodeName, at now: Instant) {
         guard settings.passesOn else { return }
         for place in peers.indices where peers[place].name == name {
-            peers[place].directMark = log.last
+            peers[place].directUpTo = log.last
             peers[place].directUntil = now.advanced(by: Limits.directTime)
         }
     }

@@ -68,16 +68,16 @@ extension Registry {
         return !named.isEmpty && named.allSatisfy { peers[$0].hasShare != nil }
     }
 
-    /// Whether the member holds the entry written at `mark`, or a newer one.
+    /// Whether the member holds the entry written at `position`, or a newer one.
     @inline(__always)
-    package func holds(_ name: NodeName, _ mark: DesiredMark) -> Bool {
-        peers.indices.contains { peers[$0].isMember && peers[$0].name == name && peers[$0].holds(mark) }
+    package func holds(_ name: NodeName, _ position: LogPosition) -> Bool {
+        peers.indices.contains { peers[$0].isMember && peers[$0].name == name && peers[$0].holds(position) }
     }
 
     /// How many members hold the entry, including this node.
     @inline(__always)
-    package func holders(of mark: DesiredMark) -> Int {
-        peers.indices.reduce(1) { $0 + (peers[$1].isMember && peers[$1].holds(mark) ? 1 : 0) }
+    package func holders(of position: LogPosition) -> Int {
+        peers.indices.reduce(1) { $0 + (peers[$1].isMember && peers[$1].holds(position) ? 1 : 0) }
     }
 
     /// How long to wait for a non-member that has the child and may be joining, or `nil` if there is none.

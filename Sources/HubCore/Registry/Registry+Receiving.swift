@@ -86,7 +86,7 @@ extension Registry {
         peers[place].resendAt = peers[place].flights.isEmpty ? nil : now.advanced(by: settings.resend)
         hasNews = true
         if peers[place].desiredAcknowledged > before {
-            actions.append(.held(peers[place].name, upTo: DesiredMark(peers[place].desiredAcknowledged)))
+            actions.append(.held(peers[place].name, upTo: LogPosition(peers[place].desiredAcknowledged)))
         }
     }
 

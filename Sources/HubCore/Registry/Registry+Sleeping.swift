@@ -15,7 +15,7 @@ extension Registry {
 
     mutating func laySleeper(_ slot: Slot, _ stamp: Stamp, at now: Instant) {
         let due = now.advanced(by: Limits.sleepKept)
-        sleepers.append(Tombstone(slot: slot.index, stamp: stamp, due: due, mark: 0))
+        sleepers.append(Tombstone(slot: slot.index, stamp: stamp, due: due, position: 0))
     }
 
     func hasSleepersDue(at now: Instant) -> Bool { sleepers.first.map { $0.due <= now } ?? false }

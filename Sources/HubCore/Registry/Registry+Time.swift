@@ -119,7 +119,7 @@ extension Registry {
     func isCollectable(at now: Instant) -> Bool {
         guard isCaughtUp || tombstones.count > settings.tombstones + Limits.tombstones, let tombstone = tombstones.first
         else { return false }
-        return tombstone.due <= now || (tombstones.count > settings.tombstones && tombstone.mark <= log.trimmed)
+        return tombstone.due <= now || (tombstones.count > settings.tombstones && tombstone.position <= log.trimmed)
     }
 
     /// Removes the tombstones that an adopted horizon covers.

@@ -3,8 +3,8 @@
 /// A request or notification from the registry to its machine, to be handled in order.
 package enum RegistryAction: Equatable, Sendable {
     case send(RegistryMessage, to: NodeName)
-    /// The member holds this node's writes up to this mark.
-    case held(NodeName, upTo: DesiredMark)
+    /// The member holds this node's writes up to this position.
+    case held(NodeName, upTo: LogPosition)
     /// Starts and stops can now be accepted: the first full exchange is done, or the node is alone.
     case becameReady
     /// A full exchange with the member was completed.
@@ -18,7 +18,7 @@ package enum RegistryAction: Equatable, Sendable {
 }
 
 /// The position of an entry in the local log. A peer that acknowledged this position holds the entry.
-package struct DesiredMark: Comparable, Sendable {
+package struct LogPosition: Comparable, Sendable {
     package let number: UInt64
     package init(_ number: UInt64) { self.number = number }
     package static func < (left: Self, right: Self) -> Bool { left.number < right.number }
@@ -28,11 +28,11 @@ package struct DesiredMark: Comparable, Sendable {
 package struct RecordedEntry: Equatable, Sendable {
     package var slot: Slot
     package var stamp: Stamp
-    package var mark: DesiredMark
+    package var position: LogPosition
 
-    package init(slot: Slot, stamp: Stamp, mark: DesiredMark) {
+    package init(slot: Slot, stamp: Stamp, position: LogPosition) {
         self.slot = slot
         self.stamp = stamp
-        self.mark = mark
+        self.position = position
     }
 }

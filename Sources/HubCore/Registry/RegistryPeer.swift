@@ -26,7 +26,7 @@ struct RegistryPeer: Equatable, Sendable {
     /// Everything between the base and here is acknowledged.
     var desiredAcknowledged: UInt64
     /// The log position covered by the last completed exchange.
-    var exchangedMark: UInt64 = 0
+    var exchangedUpTo: UInt64 = 0
     var own = SliceStream(slice: Slice.own)
     var relays: [SliceStream] = []
 
@@ -40,9 +40,9 @@ struct RegistryPeer: Equatable, Sendable {
     var next: [NodeName] = []
     /// Whether local changes are sent to the peer directly instead of through relays.
     var getsChangesDirectly = true
-    /// Changes are sent directly until this instant and up to `directMark`, regardless of the strategy.
+    /// Changes are sent directly until this instant and up to `directUpTo`, regardless of the strategy.
     var directUntil = Instant(nanoseconds: .min)
-    var directMark: UInt64 = 0
+    var directUpTo: UInt64 = 0
     /// Children whose entries are queued to be relayed to the peer.
     var passing: Deque<UInt32> = []
 
@@ -72,14 +72,14 @@ struct RegistryPeer: Equatable, Sendable {
     struct Answered: Equatable, Sendable {
         var round: UInt64
         /// The local log position at the start.
-        var mark: UInt64
+        var position: UInt64
         /// The number that the local replica of the peer's slice must reach.
         var sliceTarget: UInt64
         var horizon: Stamp
         var isCompleted = false
     }
 
-    func isDirect(at now: Instant) -> Bool { now < directUntil || desiredAcknowledged < directMark }
+    func isDirect(at now: Instant) -> Bool { now < directUntil || desiredAcknowledged < directUpTo }
 
     var rowsInFlight: Int { flights.reduce(0) { $0 + ($1.isAcknowledged ? 0 : $1.rows) } }
 
@@ -93,8 +93,8 @@ struct RegistryPeer: Equatable, Sendable {
     @inline(never)
     mutating func completedAnswer() -> Answered? { answered?.isCompleted == true ? answered : nil }
 
-    func holds(_ mark: DesiredMark) -> Bool {
-        mark.number <= exchangedMark || (mark.number > base && mark.number <= desiredAcknowledged)
+    func holds(_ position: LogPosition) -> Bool {
+        position.number <= exchangedUpTo || (position.number > base && position.number <= desiredAcknowledged)
     }
 
     /// Moves the cursors that point at an unlinked row to the previous row.
@@ -141,7 +141,7 @@ struct SliceStream: Equatable, Sendable {
 struct ExchangeRound: Equatable, Sendable {
     let number: UInt64
     /// The local log position at the start. The exchange covers all entries up to it.
-    let mark: UInt64
+    let position: UInt64
     /// The local horizon at the start.
     let horizon: Stamp
     var retryAt: Instant

@@ -6,5 +6,5 @@ struct Tombstone: Equatable, Sendable {
     var stamp: Stamp
     var due: Instant
     /// The position in the local log, or 0 if another node wrote the tombstone.
-    var mark: UInt64
+    var position: UInt64
 }

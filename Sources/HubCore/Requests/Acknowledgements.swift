@@ -35,16 +35,17 @@ extension Acknowledgements {
         guard hub.decided.isWatched(slot) else { return }
         for place in hub.decided.watchers(of: slot) {
             switch hub.decided.state(of: place) {
-            case .starting(let stamp, let mark, _, _): settleStart(slot, stamp, mark, place, hosted, &hub)
-            case .stopping(let stamp, let mark, let hosts): settleStop(slot, stamp, mark, hosts, place, hosted, &hub)
-            case .moving(let stamp, let mark, let host): settleMove(slot, stamp, mark, to: host, place, &hub)
+            case .starting(let stamp, let position, _, _): settleStart(slot, stamp, position, place, hosted, &hub)
+            case .stopping(let stamp, let position, let hosts):
+                settleStop(slot, stamp, position, hosts, place, hosted, &hub)
+            case .moving(let stamp, let position, let host): settleMove(slot, stamp, position, to: host, place, &hub)
             case .holding, .answered, nil: hub.decided.unwatch(slot, place)
             }
         }
     }
 
     private mutating func settleStart(
-        _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, _ place: ItemPlace, _ hosted: borrowing HostedChildren,
+        _ slot: Slot, _ stamp: Stamp, _ position: UInt64, _ place: ItemPlace, _ hosted: borrowing HostedChildren,
         _ hub: inout HubContext
     ) {
         if hub.registry.desired(of: slot) != .running {
@@ -56,9 +57,10 @@ extension Acknowledgements {
         guard let route = hub.activation(of: slot), !isToRestart(slot, after: route, hosted, &hub) else { return }
         hub.decided.unwatch(slot, place)
         if !hub.registry.isListed(slot) { return say(.decided(.started(route, holders: 0), stamp: .zero), place, &hub) }
-        // Without a mark, it was listed after the request, perhaps by another node.
-        let (stamp, mark) = mark == 0 ? (hub.registry.stamp(of: slot), hub.registry.log.last) : (stamp, mark)
-        awaitHolders(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+        // Without a position, it was listed after the request, perhaps by another node.
+        let (stamp, position) =
+            position == 0 ? (hub.registry.stamp(of: slot), hub.registry.log.last) : (stamp, position)
+        awaitHolders(.started(route, holders: 1), stamp, LogPosition(position), slot, place, &hub)
     }
 
     /// Whether the route points to a local instance that a restart is replacing.
@@ -70,7 +72,7 @@ extension Acknowledgements {
     }
 
     private mutating func settleMove(
-        _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, to host: NodeName, _ place: ItemPlace, _ hub: inout HubContext
+        _ slot: Slot, _ stamp: Stamp, _ position: UInt64, to host: NodeName, _ place: ItemPlace, _ hub: inout HubContext
     ) {
         if hub.registry.desired(of: slot) != .running {
             hub.decided.unwatch(slot, place)
@@ -78,12 +80,12 @@ extension Acknowledgements {
         }
         guard hub.activation(of: slot)?.node == host else { return }
         hub.decided.unwatch(slot, place)
-        awaitHolders(.changed(holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+        awaitHolders(.changed(holders: 1), stamp, LogPosition(position), slot, place, &hub)
     }
 
     /// A stop is complete once every possible host has left, or holds the tombstone and has no copy.
     private mutating func settleStop(
-        _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
+        _ slot: Slot, _ stamp: Stamp, _ position: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
         _ hosted: borrowing HostedChildren, _ hub: inout HubContext
     ) {
         // If the child was started again, the stop counts as complete.
@@ -96,16 +98,16 @@ extension Acknowledgements {
                 if hub.isMember(known), !(isLetGo && known.node == hub.node) { isShown = true }
             }
             let isUnknown = hosts.contains { host in
-                host != hub.node && hub.view?.contains(host) == true && !hub.registry.holds(host, DesiredMark(mark))
+                host != hub.node && hub.view?.contains(host) == true && !hub.registry.holds(host, LogPosition(position))
             }
             isRunning = isShown || isUnknown
             if isRunning { return waitForHosts(slot) }
         }
         hub.decided.unwatch(slot, place)
-        awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+        awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, LogPosition(position), slot, place, &hub)
     }
 
-    /// Queues the child for a recheck, because acknowledgements do not mark children dirty.
+    /// Queues the child for a recheck, because acknowledgements do not make children dirty.
     private mutating func waitForHosts(_ slot: Slot) {
         if isAwaitingHosts.insert(slot).inserted { awaitingHosts.append(slot) }
     }
@@ -124,29 +126,29 @@ extension Acknowledgements {
 
     /// Answers a completed item once enough members hold its desired record.
     mutating func awaitHolders(
-        _ outcome: ChildOutcome, _ stamp: Stamp, _ mark: DesiredMark, _ slot: Slot, _ place: ItemPlace,
+        _ outcome: ChildOutcome, _ stamp: Stamp, _ position: LogPosition, _ slot: Slot, _ place: ItemPlace,
         _ hub: inout HubContext
     ) {
         guard let asker = hub.decided.asker(of: place.chunk) else { return }
-        if mark.number == 0 || isHeld(mark.number, asker, &hub) {
-            return say(.decided(outcome.held(by: holders(mark, asker, &hub)), stamp: stamp), place, &hub)
+        if position.number == 0 || isHeld(position.number, asker, &hub) {
+            return say(.decided(outcome.held(by: holders(position, asker, &hub)), stamp: stamp), place, &hub)
         }
-        hub.decided.set(.holding(outcome, stamp: stamp, mark: mark.number), of: place, slot: slot)
-        holding.append(HolderQueue.Entry(item: place, slot: slot, mark: mark.number), asker: asker)
+        hub.decided.set(.holding(outcome, stamp: stamp, position: position.number), of: place, slot: slot)
+        holding.append(HolderQueue.Entry(item: place, slot: slot, position: position.number), asker: asker)
     }
 
-    private mutating func holders(_ mark: DesiredMark, _ asker: NodeName, _ hub: inout HubContext) -> Int {
-        let known = hub.registry.holders(of: mark)
-        return asker == hub.node || hub.view?.contains(asker) != true || hub.registry.holds(asker, mark)
+    private mutating func holders(_ position: LogPosition, _ asker: NodeName, _ hub: inout HubContext) -> Int {
+        let known = hub.registry.holders(of: position)
+        return asker == hub.node || hub.view?.contains(asker) != true || hub.registry.holds(asker, position)
             ? known : known + 1
     }
 
     /// The requester counts as a holder, because it answers its caller only once it has the record.
-    private mutating func isHeld(_ mark: UInt64, _ asker: NodeName, _ hub: inout HubContext) -> Bool {
-        let (known, needed) = (hub.registry.holders(of: DesiredMark(mark)), hub.neededHolders)
+    private mutating func isHeld(_ position: UInt64, _ asker: NodeName, _ hub: inout HubContext) -> Bool {
+        let (known, needed) = (hub.registry.holders(of: LogPosition(position)), hub.neededHolders)
         if known >= needed { return true }
         // Only the requester can make up for one missing holder.
-        return known + 1 == needed && holders(DesiredMark(mark), asker, &hub) >= needed
+        return known + 1 == needed && holders(LogPosition(position), asker, &hub) >= needed
     }
 
     mutating func answerHeld(_ hub: inout HubContext) {
@@ -156,10 +158,10 @@ extension Acknowledgements {
         holding = queue
         hub.budget -= entries.count
         for entry in entries {
-            guard case .holding(let outcome, let stamp, let mark) = hub.decided.state(of: entry.item),
+            guard case .holding(let outcome, let stamp, let position) = hub.decided.state(of: entry.item),
                 let asker = hub.decided.asker(of: entry.item.chunk)
             else { continue }
-            let held = outcome.held(by: holders(DesiredMark(mark), asker, &hub))
+            let held = outcome.held(by: holders(LogPosition(position), asker, &hub))
             say(.decided(held, stamp: stamp), entry.item, &hub)
         }
     }

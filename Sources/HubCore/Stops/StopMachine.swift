@@ -6,15 +6,15 @@ internal import DequeModule
 //
 // 1. Something asks for it. A caller, a rollback and the hub ask this machine, on the process's host. A process that
 //    stops itself or expires tells its own record, and first delivers its sends (`Agenda+Stops.swift`).
-// 2. The instance ends, and saves its last state with a *stop mark*, under its fence (`InstanceState.swift`). From here
-//    on the stop is certain: no instance serves from a state that has the mark.
+// 2. The instance ends, and saves its last state with a *stop entry*, under its fence (`InstanceState.swift`). From here
+//    on the stop is certain: no instance serves from a state that has the stop entry.
 // 3. The instance gives its heir what that state owes. The state never changes again, and the heir ignores what it has
 //    already, so this step may be repeated on any node.
 // 4. The host writes the tombstone. In a shared store it erases the states up to that instance's epoch, and no later.
 //
 // A *state-only instance* does steps 2 and 3 in place of the process. It reads the saved state under a fence of its own,
 // and runs none of the process's code. One is started for a process that sleeps, has failed or hangs, and whenever a
-// start finds the mark. It drops what no snapshot has, and a state that is damaged. The log says so.
+// start finds the stop entry. It drops what no snapshot has, and a state that is damaged. The log says so.
 
 /// The stops that this node has been asked for and has not finished.
 struct StopMachine: Equatable, Sendable {
@@ -81,7 +81,7 @@ struct StopMachine: Equatable, Sendable {
         case reconcile
         case endInstance
         case startStateOnly
-        /// Forget the stop. If its mark is saved, the child's next start finishes it.
+        /// Forget the stop. If its stop entry is saved, the child's next start finishes it.
         case giveUp
     }
 
@@ -175,7 +175,7 @@ struct StopMachine: Equatable, Sendable {
     /// partition has saved.
     ///
     /// - Parameters:
-    ///   - cause: `nil` if the process has stopped itself, or a start has found the mark.
+    ///   - cause: `nil` if the process has stopped itself, or a start has found the stop entry.
     ///   - scope: the instance that has finished the stop, and those before it.
     static func reason(for cause: Cause?, _ scope: StopScope, sharesStore: Bool) -> StopReason {
         let wholeStart = StopScope(instancesFrom: scope.instances.lowerBound, states: scope.states)

@@ -110,7 +110,7 @@ extension Limits {
 
     /// How long an heir keeps a receipt: twice as long as its sender tries.
     package static let owedReceiptTime = sendPatience * 2
-    /// How long a stop waits for its mark to be saved, and then for its heir, before a new instance tries again.
+    /// How long a stop waits for its stop entry to be saved, and then for its heir, before a new instance tries again.
     package static let stopStep: Duration = .seconds(5)
     /// The pause between two such instances.
     package static let stopRetry: Duration = .milliseconds(250)

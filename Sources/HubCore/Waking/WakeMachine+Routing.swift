@@ -49,7 +49,7 @@ package struct WakeRequest: Sendable {
     package var hasStartHooks = false
     /// Members from before a restart are missing, and their directories may have the newest state.
     package var awaitsReunion = false
-    package var restorePhase = RestoreMark.Phase.open
+    package var restorePhase = RestoreStatus.Phase.open
     /// The configuration declares the child, and its first start is under way.
     package var isDeclaring = false
     package var hasHubEnded = false

@@ -23,9 +23,10 @@
             if text.utf8.contains(0) { return "contains a zero byte" }
             if let scheme = ["postgresql://", "postgres://"].first(where: text.hasPrefix) {
                 // libpq would take the rest of such a password for a host or a database, and name it in errors.
-                let marks = text.utf8.dropFirst(scheme.count).filter { "@/".utf8.contains($0) }
-                let isInQuery = marks.contains(UInt8(ascii: "@")) && text.prefix { $0 != "@" }.contains("password=")
-                if isInQuery || marks.dropFirst().contains(UInt8(ascii: "@")) {
+                let separators = text.utf8.dropFirst(scheme.count).filter { "@/".utf8.contains($0) }
+                let isInQuery =
+                    separators.contains(UInt8(ascii: "@")) && text.prefix { $0 != "@" }.contains("password=")
+                if isInQuery || separators.dropFirst().contains(UInt8(ascii: "@")) {
                     return "has an @ after its host: within a password or a name, write @ as %40 and / as %2F"
                 }
             }

@@ -4,13 +4,13 @@ internal import HubCore
 internal import HubWire
 
 // Runs the `RestoreMachine`, which overwrites chosen *wallets* in a shared store. A wallet only pays other entities,
-// because a restore may repeat timers and call-backs. All members learn of a mark at once.
+// because a restore may repeat timers and call-backs. All members learn of a status at once.
 
 /// The backup, and the sends that restores have brought back. The ``StopBook`` checks that none takes effect twice.
 struct RestoreBook {
     static let wallets: [ChildID] = ["w0", "w1", "w2"]
 
-    var mark = RestoreMark()
+    var status = RestoreStatus()
     var backup: [ChildID: FoundCopy] = [:]
     /// The receiver of each call that pays.
     var payments: [Int: ChildID] = [:]
@@ -32,7 +32,7 @@ struct RestoreBook {
 private struct SimulatedRestore {
     var machine = RestoreMachine(.overwrite)
     var sends = RestoredSends(keepsExisting: false)
-    let mark: RestoreMark
+    let status: RestoreStatus
     let entries: [(child: ChildID, copy: FoundCopy)]
 }
 
@@ -63,12 +63,12 @@ extension HostedHub {
         world.restores.backup[child] = copy
     }
 
-    func isClosed(_ child: ChildID) -> Bool { restoreMark.phase(of: child) != .open }
+    func isClosed(_ child: ChildID) -> Bool { restoreStatus.phase(of: child) != .open }
 
-    func adoptRestoreMark() {
-        guard restoreMark != world.restores.mark else { return }
-        restoreMark = world.restores.mark
-        post(.restoreMarked(restoreMark))
+    func adoptRestoreStatus() {
+        guard restoreStatus != world.restores.status else { return }
+        restoreStatus = world.restores.status
+        post(.restoreChanged(restoreStatus))
     }
 
     /// The record of a closed process waits. Once its instance has ended, its sends are discarded.
@@ -79,23 +79,23 @@ extension HostedHub {
 
     /// It repeats an unfinished restore instead, if there is one.
     func restore(_ children: [ChildID]) {
-        let last = world.restores.mark
+        let last = world.restores.status
         let entries = (last.only?.sorted() ?? children).compactMap { id in world.restores.backup[id].map { (id, $0) } }
         guard !entries.isEmpty,
-            let mark = last.closed(by: resident.mint(), only: Set(entries.map(\.0)), at: now.wallMilliseconds)
+            let status = last.closed(by: resident.mint(), only: Set(entries.map(\.0)), at: now.wallMilliseconds)
         else { return }
-        performStep(of: SimulatedRestore(mark: mark, entries: entries))
+        performStep(of: SimulatedRestore(status: status, entries: entries))
     }
 
     private func performStep(of restore: SimulatedRestore) {
-        guard let step = restore.machine.step, isReady, step == .close || world.restores.mark == restore.mark else {
+        guard let step = restore.machine.step, isReady, step == .close || world.restores.status == restore.status else {
             return
         }
         var restore = restore
         world.reporter?(seat, "\(id) restore of \(restore.entries.map(\.child)): \(step)")
         switch step {
         case .close:
-            world.restores.mark = restore.mark
+            world.restores.status = restore.status
             for entry in restore.entries { world.restores.restored[entry.child] = nil }
         case .stop: return stop(restore.entries.map(\.child)[...], for: restore, stopped: 0)
         case .findReceivers:
@@ -117,7 +117,7 @@ extension HostedHub {
     private func stop(_ children: ArraySlice<ChildID>, for restore: SimulatedRestore, stopped: Int) {
         guard let child = children.first else { return heard(.stopped(stopped), of: restore) }
         stop(child, leavesKeys: false) { hub, code in
-            guard code == nil || code == .unknownProcess, hub.world.restores.mark == restore.mark else { return }
+            guard code == nil || code == .unknownProcess, hub.world.restores.status == restore.status else { return }
             hub.stop(children.dropFirst(), for: restore, stopped: stopped + (code == nil ? 1 : 0))
         }
     }
@@ -132,11 +132,11 @@ extension HostedHub {
     }
 
     private func open(after restore: SimulatedRestore) {
-        world.restores.mark = restore.mark.advanced(to: .open)
+        world.restores.status = restore.status.advanced(to: .open)
         for hub in world.hubs(of: id) { hub.timerIndex = TimerIndex() }
         for (child, copy) in restore.entries {
             let foreign = copy.state.outbox.filter {
-                restore.mark.phase(of: $0.receiver.child) == .open && !$0.receiver.kind.isSystem
+                restore.status.phase(of: $0.receiver.child) == .open && !$0.receiver.kind.isSystem
             }
             world.restores.restored[child] = (world.now, foreign.map { CallBook.state(in: $0.call.arguments) })
         }

@@ -53,7 +53,7 @@ extension HostedHub {
         var request = WakeRequest(child, origin: origin, calledAt: calledAt, routingFacts, copying)
         request.isEntity = origin.map { settings.entities.contains($0.kind) } ?? false
         request.awaitsReunion = awaitsReunion
-        request.restorePhase = restoreMark.phase(of: child)
+        request.restorePhase = restoreStatus.phase(of: child)
         return request
     }
 

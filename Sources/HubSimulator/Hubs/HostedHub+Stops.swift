@@ -42,7 +42,7 @@ extension HostedHub {
         let state = instance.start.isStopped ? instance.start.state : instances[number]?.snapshot(at: now)
         return Result { () throws(SealFault) in
             guard let state else { throw .busy }
-            return try state.withStopMark(leavesKeys: leavesKeys)
+            return try state.withStopEntry(leavesKeys: leavesKeys)
         }
     }
 

@@ -101,7 +101,7 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var side: SideBook?
     @exclusivity(unchecked) var voter: SimulatedVoter
     @exclusivity(unchecked) var isPartitioned = false
-    @exclusivity(unchecked) var restoreMark = RestoreMark()
+    @exclusivity(unchecked) var restoreStatus = RestoreStatus()
 
     /// Claims pending at the slow authority.
     @exclusivity(unchecked) var claims: [InstanceID] = []
@@ -173,7 +173,7 @@ extension HostedHub {
     /// Runs due errands, then the inbox in whole batches, then timers.
     func drive(at now: Instant) {
         self.now = now
-        adoptRestoreMark()
+        adoptRestoreStatus()
         let isPushed = resumeAt == nil && hasEvents
         resumeAt = nil
         while let time = errands.nextTime, time <= now.nanoseconds, let next = errands.popFirst() {

@@ -154,7 +154,7 @@ final class SimulatedStore {
             if asides[id] == [], !write.value.isEmpty { return .refused }
             asides[id] = write.value
         case .hub(StoredForm.roster): roster = write.value
-        case .hub(StoredForm.sleepersMark): hasSleepers = true
+        case .hub(StoredForm.sleepersKey): hasSleepers = true
         case .hub(StoredForm.writeCounts): writeCounts = write.value
         case .piece, .hint:
             if let known = parts[write.key], write.version.lexicographicallyPrecedes(known.version) { return .refused }

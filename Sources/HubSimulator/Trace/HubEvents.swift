@@ -28,7 +28,7 @@ extension HubEvent: Described {
             (.moveAsked, "asked \(id.number): move \(child) to \(node)\(hashed: deadline)")
         case .clusterSizeReset: (.clusterSizeReset, "nobody is missing")
         case .releaseSeen(let node, _): (.stopAsked, "the release of \(node)")
-        case .restoreMarked: (.stopAsked, "a restore")
+        case .restoreChanged: (.stopAsked, "a restore")
         case .stopEnded(let instance, _, let isFinished):
             (.stopAsked, "stop \(isFinished ? "finished" : "unfinished"): \(instance)")
         case .searchAsked(let number, let child):

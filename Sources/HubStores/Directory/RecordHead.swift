@@ -6,10 +6,10 @@ internal import HubCore
 enum FileHeader {
     static let version: UInt32 = 1
     static let count = 24
-    private static let mark = Array("hubstore".utf8)
+    private static let signature = Array("hubstore".utf8)
 
     static var bytes: [UInt8] {
-        var bytes = mark
+        var bytes = signature
         bytes.append(number: version)
         bytes.append(number: UInt32(0))
         bytes.append(number: XXHash64.hash(bytes))
@@ -29,7 +29,7 @@ enum FileHeader {
                     path: file.path,
                     cause: "has format \(found), from a later version of ProcessHub; this version supports \(version)")
             }
-            return bytes.starts(with: mark)
+            return bytes.starts(with: signature)
         }
     }
 }
@@ -51,7 +51,7 @@ extension GroupLinks {
 
 /// The header of a record, in both journals and tables.
 ///
-/// Little-endian numbers: the checksum of all that follows in the head (8 bytes), a mark (4), the lengths of key (2),
+/// Little-endian numbers: the checksum of all that follows in the head (8 bytes), a signature (4), the lengths of key (2),
 /// version (1), its links (1), the length of the value (4), seconds since 1970 (4), how much of the journal was on
 /// disk before (8), and the checksum of the value (8). Then key and version. Head and value are filled up with zeros to
 /// multiples of eight bytes.
@@ -64,7 +64,7 @@ package struct RecordHead: Sendable {
     let flushed: UInt64
     let valueSum: UInt64
 
-    private static let mark: UInt32 = 0x4443_5248
+    private static let signature: UInt32 = 0x4443_5248
     static let fixedCount = 40
     /// The maximum header size.
     static let longest = fixedCount + (2 + 2 * RecordKey.nameBytes + Int(UInt8.max) + Int(UInt8.max)).filledUp
@@ -79,7 +79,9 @@ package struct RecordHead: Sendable {
 
     /// `nil` if there is no intact header at the offset.
     package init?(in memory: UnsafeRawBufferPointer, at offset: Int) {
-        guard memory.count - offset >= Self.fixedCount, memory.number(at: offset + 8) == Self.mark else { return nil }
+        guard memory.count - offset >= Self.fixedCount, memory.number(at: offset + 8) == Self.signature else {
+            return nil
+        }
         keyCount = Int(memory.number(at: offset + 12, as: UInt16.self))
         versionCount = Int(memory[offset + 14])
         links = GroupLinks(rawValue: memory[offset + 15])
@@ -106,7 +108,7 @@ package struct RecordHead: Sendable {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(fixedCount + (key.bytes.count + record.version.count).filledUp)
         bytes.append(number: UInt64(0))
-        bytes.append(number: mark)
+        bytes.append(number: signature)
         bytes.append(number: UInt16(key.bytes.count))
         bytes.append(UInt8(record.version.count))
         bytes.append(links.rawValue)

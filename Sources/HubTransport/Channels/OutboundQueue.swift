@@ -22,17 +22,17 @@ final class OutboundQueue: Sendable {
         var isEmpty: Bool { count == 0 }
 
         mutating func appendControl(_ body: (inout ByteWriter, inout OutboundMethods) -> Bool) -> Bool {
-            let mark = control.count
+            let start = control.count
             if body(&control, &methods) { return true }
-            control.truncate(to: mark)
+            control.truncate(to: start)
             return false
         }
 
         mutating func appendCalls(_ body: (inout ByteWriter, inout OutboundMethods) -> Bool) -> Bool {
-            let mark = calls.count
+            let start = calls.count
             let known = methods.count
             if body(&calls, &methods) { return true }
-            calls.truncate(to: mark)
+            calls.truncate(to: start)
             methods.rollBack(to: known)
             return false
         }

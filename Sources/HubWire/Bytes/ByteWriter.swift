@@ -82,42 +82,42 @@ extension ByteWriter {
     package mutating func lengthPrefixed(
         _ body: (inout ByteWriter) throws(WireFault) -> Void
     ) throws(WireFault) {
-        let mark = bytes.count
+        let start = bytes.count
         bytes.append(0)
         do {
             try body(&self)
         } catch {
-            truncate(to: mark)
+            truncate(to: start)
             throw error
         }
-        let length = bytes.count - mark - 1
+        let length = bytes.count - start - 1
         if length < 0x80 {
-            bytes[mark] = UInt8(truncatingIfNeeded: length)
+            bytes[start] = UInt8(truncatingIfNeeded: length)
         } else {
-            insertLength(length, at: mark)
+            insertLength(length, at: start)
         }
     }
 
-    private mutating func insertLength(_ length: Int, at mark: Int) {
+    private mutating func insertLength(_ length: Int, at start: Int) {
         var width = 1
         while length >> (7 * width) > 0 {
             width += 1
             bytes.append(0)
         }
         bytes.withUnsafeMutableBytes { memory in
-            let body = UnsafeRawBufferPointer(rebasing: memory[(mark + 1)..<(mark + 1 + length)])
-            UnsafeMutableRawBufferPointer(rebasing: memory[(mark + width)...]).copyMemory(from: body)
+            let body = UnsafeRawBufferPointer(rebasing: memory[(start + 1)..<(start + 1 + length)])
+            UnsafeMutableRawBufferPointer(rebasing: memory[(start + width)...]).copyMemory(from: body)
             for place in 0..<width {
                 let isLast = place == width - 1
-                memory[mark + place] = UInt8(truncatingIfNeeded: length >> (7 * place)) & 0x7F | (isLast ? 0 : 0x80)
+                memory[start + place] = UInt8(truncatingIfNeeded: length >> (7 * place)) & 0x7F | (isLast ? 0 : 0x80)
             }
         }
     }
 
-    /// Overwrites the `u32` that was written at `mark`.
-    package mutating func patch(_ value: UInt32, at mark: Int) {
-        guard mark >= 0, mark <= bytes.count - 4 else { return }
-        bytes.withUnsafeMutableBytes { $0.storeBytes(of: value.bigEndian, toByteOffset: mark, as: UInt32.self) }
+    /// Overwrites the `u32` that was written at `start`.
+    package mutating func patch(_ value: UInt32, at start: Int) {
+        guard start >= 0, start <= bytes.count - 4 else { return }
+        bytes.withUnsafeMutableBytes { $0.storeBytes(of: value.bigEndian, toByteOffset: start, as: UInt32.self) }
     }
 
     /// Discards everything after the first `count` bytes.

@@ -27,14 +27,14 @@ extension ByteWriter {
         _ type: FrameType, stream: UInt64 = 0, limit: Int = Limits.frameBytes, _ envelope: some Envelope,
         payload: [UInt8] = []
     ) throws(WireFault) {
-        let mark = beginFrame(type, stream: stream)
+        let start = beginFrame(type, stream: stream)
         do throws(WireFault) {
             try envelope.encode(into: &self)
         } catch {
-            truncate(to: mark)
+            truncate(to: start)
             throw error
         }
         if !payload.isEmpty { raw(payload) }
-        try endFrame(from: mark, limit: limit)
+        try endFrame(from: start, limit: limit)
     }
 }

@@ -11,36 +11,36 @@ extension ByteWriter {
         _ type: FrameType, stream: UInt64, limit: Int = Limits.frameBytes,
         body: (inout ByteWriter) throws(WireFault) -> Void
     ) throws(WireFault) {
-        let mark = beginFrame(type, stream: stream)
+        let start = beginFrame(type, stream: stream)
         do throws(WireFault) {
             try body(&self)
         } catch {
-            truncate(to: mark)
+            truncate(to: start)
             throw error
         }
-        try endFrame(from: mark, limit: limit)
+        try endFrame(from: start, limit: limit)
     }
 
     /// Writes a frame header, whose length ``endFrame(from:limit:)`` fills in.
     ///
     /// - Returns: The frame's offset; pass it to ``truncate(to:)`` to discard the frame.
     mutating func beginFrame(_ type: FrameType, stream: UInt64) -> Int {
-        let mark = count
+        let start = count
         packed { head in
             head.u32(0)
             head.u8(type.rawValue)
             head.varint(stream)
         }
-        return mark
+        return start
     }
 
     /// Fills in a frame's length, or discards the frame if it exceeds `limit`.
-    mutating func endFrame(from mark: Int, limit: Int) throws(WireFault) {
-        let length = count - mark - 4
+    mutating func endFrame(from start: Int, limit: Int) throws(WireFault) {
+        let length = count - start - 4
         guard length <= limit else {
-            truncate(to: mark)
+            truncate(to: start)
             throw WireFault(.frameTooLong, at: limit)
         }
-        patch(UInt32(truncatingIfNeeded: length), at: mark)
+        patch(UInt32(truncatingIfNeeded: length), at: start)
     }
 }

@@ -3,7 +3,7 @@
 package import HubCore
 
 extension CopyMessage {
-    /// The roster in `keeps`, and the mark of a `held` that is not stored.
+    /// The roster in `keeps`, and the flag of a `held` that is not stored.
     private static let extraField: UInt64 = 16
 
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
@@ -65,9 +65,9 @@ extension CopyMessage {
         case .stray(let child, let copy):
             try writer.child(child, 13)
             try writer.copy(copy)
-        case .covered(let child, let mark):
+        case .covered(let child, let point):
             try writer.child(child, 14)
-            writer.mark(mark)
+            writer.point(point)
         case .asideList(let ids, let discarded):
             writer.u8(15)
             try writer.texts(ids)
@@ -137,7 +137,7 @@ extension CopyMessage {
                 number: try fields.varint(), serial: try fields.varint(), index: Int(clamping: try fields.varint()))
             self = .candidate(candidate, try fields.copy())
         case 13: self = .stray(try fields.name(), try fields.copy())
-        case 14: self = .covered(try fields.name(), try fields.mark())
+        case 14: self = .covered(try fields.name(), try fields.point())
         case 15: self = .asideList(try fields.texts(), discarded: try fields.texts())
         case 16: self = .asideWanted(try fields.texts())
         case 17: self = .aside(try fields.copy())

@@ -5,10 +5,10 @@ internal import HubCore
 // The parts of copy messages that belong to fences, rosters and lineages.
 
 extension ByteWriter {
-    mutating func mark(_ mark: Lineage.Mark) {
-        lineageID(mark.lineage)
-        epoch(mark.epoch)
-        varint(mark.turns)
+    mutating func point(_ point: Lineage.Point) {
+        lineageID(point.lineage)
+        epoch(point.epoch)
+        varint(point.turns)
     }
 
     private mutating func lineageID(_ id: Lineage.ID) {
@@ -21,10 +21,10 @@ extension ByteWriter {
         lineageID(lineage.id)
         stamp(lineage.era)
         varint(UInt64(lineage.earlier.count))
-        for earlier in lineage.earlier { mark(earlier) }
+        for earlier in lineage.earlier { point(earlier) }
         u8(lineage.unchangedSince == nil ? 0 : 1)
-        if let since = lineage.unchangedSince { mark(since) }
-        if let confirmed = lineage.confirmed { mark(confirmed) }
+        if let since = lineage.unchangedSince { point(since) }
+        if let confirmed = lineage.confirmed { point(confirmed) }
     }
 
     mutating func roster(_ news: RosterNews) throws(WireFault) {
@@ -60,7 +60,7 @@ extension ByteWriter {
             varint(question.number)
             epoch(question.epoch)
             u8((question.reads ? 1 : 0) | (question.isRepeated ? 2 : 0) | (question.known == nil ? 0 : 4))
-            if let known = question.known { mark(known) }
+            if let known = question.known { point(known) }
         }
     }
 
@@ -95,8 +95,8 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func mark() throws(WireFault) -> Lineage.Mark {
-        Lineage.Mark(try lineageID(), try epoch(), turns: try varint())
+    mutating func point() throws(WireFault) -> Lineage.Point {
+        Lineage.Point(try lineageID(), try epoch(), turns: try varint())
     }
 
     private mutating func lineageID() throws(WireFault) -> Lineage.ID {
@@ -106,9 +106,9 @@ extension ByteReader {
     /// Reads to the end of its field.
     mutating func lineage() throws(WireFault) -> Lineage {
         var lineage = Lineage(try lineageID(), era: try stamp())
-        for _ in 0..<(try rowCount()) { lineage.earlier.append(try mark()) }
-        if try u8() != 0 { lineage.unchangedSince = try mark() }
-        if !isAtEnd { lineage.confirmed = try mark() }
+        for _ in 0..<(try rowCount()) { lineage.earlier.append(try point()) }
+        if try u8() != 0 { lineage.unchangedSince = try point() }
+        if !isAtEnd { lineage.confirmed = try point() }
         return lineage
     }
 
@@ -138,7 +138,7 @@ extension ByteReader {
             var question = FenceQuestion(number: try varint(), child: child, epoch: try epoch())
             let flags = try u8()
             (question.reads, question.isRepeated) = (flags & 1 != 0, flags & 2 != 0)
-            if flags & 4 != 0 { question.known = try mark() }
+            if flags & 4 != 0 { question.known = try point() }
             return question
         }
     }

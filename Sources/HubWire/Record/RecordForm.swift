@@ -2,16 +2,17 @@
 
 package import HubCore
 
-/// The bytes of a record: a mark, and then frames. A frame is a length, changes, and a hash of these and of the hash
+/// The bytes of a record: a signature, and then frames. A frame is a length, changes, and a hash of these and of the hash
 /// before. The first frame has the whole state.
 package enum RecordForm {
     /// No CBOR value begins with the first byte, so no kind can take a record for its own state. The second is the format.
-    private static let mark: [UInt8] = [0xFF, 1]
+    private static let signature: [UInt8] = [0xFF, 1]
 
     /// A record of one frame.
     package static func record(of changes: [RecordChange], gate: GateCopy) throws(WireFault) -> HandedState {
         HandedState(
-            bytes: try frame(of: changes, after: 0, prefix: mark), stateVersion: HandedState.recordVersion, gate: gate)
+            bytes: try frame(of: changes, after: 0, prefix: signature), stateVersion: HandedState.recordVersion,
+            gate: gate)
     }
 
     package static func frame(of changes: [RecordChange], after hash: UInt64, prefix: [UInt8] = []) throws(WireFault)
@@ -27,10 +28,10 @@ package enum RecordForm {
         return writer.bytes
     }
 
-    /// The size of the mark and the first frame.
+    /// The size of the signature and the first frame.
     package static func baseBytes(of state: HandedState) -> Int {
         state.content(in: 0..<min(state.byteCount, 12)).withUnsafeBytes { memory in
-            var reader = ByteReader(memory, from: mark.count)
+            var reader = ByteReader(memory, from: signature.count)
             return (try? reader.number()).map { $0 + reader.offset + 8 } ?? 0
         }
     }
@@ -48,8 +49,8 @@ package enum RecordForm {
             do throws(WireFault) {
                 var reader = ByteReader(memory)
                 if position == nil {
-                    guard try reader.u8() == mark[0] else { throw reader.fault(.invalidField) }
-                    guard try reader.u8() == mark[1] else { throw reader.fault(.laterVersion) }
+                    guard try reader.u8() == signature[0] else { throw reader.fault(.invalidField) }
+                    guard try reader.u8() == signature[1] else { throw reader.fault(.laterVersion) }
                 }
                 var hash = position?.hash ?? 0
                 while !reader.isAtEnd {

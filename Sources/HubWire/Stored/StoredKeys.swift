@@ -5,12 +5,12 @@ package import HubCore
 // Where a hub's records lie in a store, beside those of its children. Releases that do not know one ignore it.
 extension StoredForm {
     /// In the part `hub`, whose other records are named after nodes. Node names have no control characters.
-    package static let sleepersMark = ChildID("\tsleepers")
+    package static let sleepersKey = ChildID("\tsleepers")
     package static let roster = ChildID("\troster")
     /// Apart from the roster, which an earlier release would write back without them.
     package static let writeCounts = ChildID("\twrites")
     package static let trapLedger = ChildID("\ttraps")
-    package static let restoreMark = ChildID("\trestore")
+    package static let restoreKey = ChildID("\trestore")
 
     /// The hub id under which a shared store keeps the highest epoch of each child, in the part `hub`.
     package static func fences(of hub: HubID) -> HubID { HubID(rawValue: hub.rawValue + "\tfences") }
@@ -68,7 +68,7 @@ extension StoredForm {
         return WakeHint(child, time: WakeHint.time(of: due), version: copy.version)
     }
 
-    package static let sleepers = StoreWrite(.hub(sleepersMark), version: [1], value: [1])
+    package static let sleepers = StoreWrite(.hub(sleepersKey), version: [1], value: [1])
 
     /// The record that a request writes; `nil` if it does not go through the store's queue.
     ///

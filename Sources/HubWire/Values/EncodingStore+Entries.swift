@@ -7,7 +7,7 @@ extension EncodingStore {
     func putPair(_ handle: Handle, _ name: String, _ write: (_ frame: Int, _ place: Int32) throws -> Void) throws {
         let gap = try enter(handle)
         let index = Int(handle.index)
-        let before = mark
+        let before = checkpoint
         let lastKey = frames.base[index].lastKey
         do {
             try countItems(2)
@@ -27,7 +27,7 @@ extension EncodingStore {
     func putElement(_ handle: Handle, _ write: (_ frame: Int, _ place: Int32) throws -> Void) throws {
         let gap = try enter(handle)
         let index = Int(handle.index)
-        let before = mark
+        let before = checkpoint
         do {
             try countItems(1)
             try write(index, Int32(truncatingIfNeeded: frames.base[index].count))
@@ -47,7 +47,7 @@ extension EncodingStore {
         guard frames.base[index].kind == .open else { throw error(.placeTaken, in: index) }
         // At the tail, the last byte is the placeholder.
         if gap < 0 { bytes.count &-= 1 }
-        let before = mark
+        let before = checkpoint
         do {
             try write(index, 0)
         } catch {

@@ -163,8 +163,8 @@ final class EncodingStore {
         if items > limits.elements { throw error(.tooManyElements) }
     }
 
-    /// A checkpoint taken before writing an entry.
-    struct Mark {
+    /// Taken before writing an entry.
+    struct Checkpoint {
         fileprivate let bytes: Int
         fileprivate let keys: Int
         fileprivate let frames: Int
@@ -174,14 +174,14 @@ final class EncodingStore {
         var start: Int { bytes }
     }
 
-    var mark: Mark { Mark(bytes: bytes.count, keys: keys.count, frames: frames.count, items: items) }
+    var checkpoint: Checkpoint { Checkpoint(bytes: bytes.count, keys: keys.count, frames: frames.count, items: items) }
 
     /// Rolls back to a checkpoint, so that a type can catch an error and continue.
-    func rewind(to mark: Mark) {
-        bytes.count = mark.bytes
-        keys.count = mark.keys
-        frames.count = mark.frames
-        items = mark.items
+    func rewind(to checkpoint: Checkpoint) {
+        bytes.count = checkpoint.bytes
+        keys.count = checkpoint.keys
+        frames.count = checkpoint.frames
+        items = checkpoint.items
     }
 
     @inline(never)

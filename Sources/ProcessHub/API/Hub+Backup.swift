@@ -49,7 +49,7 @@ extension Hub {
     }
 
     /// Whether a restore keeps callers out, because it is under way or was interrupted.
-    public var isRestoring: Bool { runtime.deliveries.mark.phase != .open }
+    public var isRestoring: Bool { runtime.deliveries.restoreStatus.phase != .open }
 
     /// Gives up an unfinished restore and lets callers in. It undoes nothing, so processes may be missing.
     ///
@@ -59,7 +59,7 @@ extension Hub {
     public func cancelRestore() async throws -> Bool { try await runtime.open(after: nil) }
 
     /// Whether the process may be missing only because a restore has yet to write it.
-    package func awaitsRestore(of child: ChildID) -> Bool { runtime.deliveries.mark.phase(of: child) != .open }
+    package func awaitsRestore(of child: ChildID) -> Bool { runtime.deliveries.restoreStatus.phase(of: child) != .open }
 
     /// The hub, as the HTTP API offers it to a backup elsewhere.
     package var backupSite: some BackupSite { OwnHub(hub: self) }

@@ -17,16 +17,16 @@ extension HubStorage {
     }
 
     /// - Parameter known: the states that the asker has. One that they cover may lack its pieces. For a damaged
-    ///   one, see ``Lineage/Mark/replaces(damaged:turns:)``.
+    ///   one, see ``Lineage/Point/replaces(damaged:turns:)``.
     /// - Returns: also why some states cannot be read: only a later release can, or they are damaged. Starting
     ///   without such a state would overwrite it.
-    func load(_ children: [ChildID], known: [ChildID: Lineage.Mark]) async throws -> (
+    func load(_ children: [ChildID], known: [ChildID: Lineage.Point]) async throws -> (
         states: [ChildID: FoundCopy], faults: [ChildID: String]
     ) {
         var (heads, faults, _) = try await heads(of: children, known: known)
         for (child, head) in heads where !head.runs.isEmpty {
             writer.saw(head, of: child)
-            if known[child]?.covers(head.copy.mark) == true { continue }
+            if known[child]?.covers(head.copy.point) == true { continue }
             if let whole = try await whole(head, of: child) {
                 heads[child]?.copy = whole
             } else {
@@ -41,7 +41,7 @@ extension HubStorage {
     /// The states without their pieces.
     ///
     /// - Returns: also the records that cannot be decoded, and in `faults` why.
-    func heads(of children: [ChildID], known: [ChildID: Lineage.Mark] = [:]) async throws -> (
+    func heads(of children: [ChildID], known: [ChildID: Lineage.Point] = [:]) async throws -> (
         heads: [ChildID: StoredHead], faults: [ChildID: String], undecodable: [StoredState]
     ) {
         defer { logProblems() }

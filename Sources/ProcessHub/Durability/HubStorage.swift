@@ -118,8 +118,8 @@ extension HubStorage {
 
     /// Loads all desired children, and the members that this node last knew.
     ///
-    /// - Parameter adopt: gets the mark of the last restore, if there was one.
-    func recall(adopt: (RestoreMark) -> Void) async throws -> (records: DesiredRecords, members: [NodeName]) {
+    /// - Parameter adopt: gets the status of the last restore, if there was one.
+    func recall(adopt: (RestoreStatus) -> Void) async throws -> (records: DesiredRecords, members: [NodeName]) {
         defer { logProblems() }
         var records = DesiredRecords()
         var last: ChildID?
@@ -133,12 +133,12 @@ extension HubStorage {
                 }
             }
         }
-        let marks = [StoredForm.sleepersMark, StoredForm.restoreMark].map { self.key(.hub($0)) }
-        for record in try await reader.read(marks) {
-            if record.key.child == StoredForm.sleepersMark {
+        let keys = [StoredForm.sleepersKey, StoredForm.restoreKey].map { self.key(.hub($0)) }
+        for record in try await reader.read(keys) {
+            if record.key.child == StoredForm.sleepersKey {
                 sleepers.store(true, ordering: .relaxed)
-            } else if let mark = RestoreMark(version: record.version, value: record.value) {
-                adopt(mark)
+            } else if let status = RestoreStatus(version: record.version, value: record.value) {
+                adopt(status)
             }
         }
         let key = key(.hub(ChildID(node.rawValue)))

@@ -14,7 +14,7 @@ final class StoreRecall: Sendable {
         /// The result, if it arrived before the hub started.
         var early: HubEvent?
         var post: (@Sendable (HubEvent) -> Void)?
-        var adopt: @Sendable (RestoreMark) -> Void = { _ in }
+        var adopt: @Sendable (RestoreStatus) -> Void = { _ in }
         var isOver = false
     }
 
@@ -35,8 +35,8 @@ final class StoreRecall: Sendable {
         self.logger = logger
     }
 
-    /// Sets who gets the stored mark of a restore, before the hub starts anything.
-    func bind(_ adopt: @escaping @Sendable (RestoreMark) -> Void) { state.withLock { $0.adopt = adopt } }
+    /// Sets who gets the stored status of a restore, before the hub starts anything.
+    func bind(_ adopt: @escaping @Sendable (RestoreStatus) -> Void) { state.withLock { $0.adopt = adopt } }
 
     /// Starts loading. Idempotent.
     func start() {

@@ -24,7 +24,7 @@ final class StoredVotes: Sendable {
     private let logger: Logger
     private let post: @Sendable (HubEvent) -> Void
     private let state = Mutex(State())
-    private let adopt = Mutex<Callback<RestoreMark>?>(nil)
+    private let adopt = Mutex<Callback<RestoreStatus>?>(nil)
 
     init(in storage: HubStorage, _ logger: Logger, post: @escaping @Sendable (HubEvent) -> Void) {
         self.storage = storage
@@ -36,8 +36,8 @@ final class StoredVotes: Sendable {
     /// Why the last request has failed.
     var fault: String? { state.withLock { $0.fault } }
 
-    /// Sets who gets the stored mark of a restore.
-    func bind(_ adopt: @escaping @Sendable (RestoreMark) -> Void) { self.adopt.withLock { $0 = Callback(adopt) } }
+    /// Sets who gets the stored status of a restore.
+    func bind(_ adopt: @escaping @Sendable (RestoreStatus) -> Void) { self.adopt.withLock { $0 = Callback(adopt) } }
 
     /// Each task ends when the store answers or its time is up.
     func perform(_ note: VoteNote) {

@@ -27,7 +27,7 @@ final class HookQueue: Sendable {
         /// Hooks that took too long and have not returned.
         var stuck: Set<ObjectIdentifier> = []
         /// The waiters of `settled`, each with the number of the last call it waits for.
-        var marks: [(number: UInt64, isReached: Latch)] = []
+        var barriers: [(number: UInt64, isReached: Latch)] = []
     }
 
     private let deadlines: Deadlines
@@ -64,7 +64,7 @@ final class HookQueue: Sendable {
         let isReached = state.withLock { state -> Latch? in
             guard state.worker != nil else { return nil }
             let isReached = Latch()
-            state.marks.append((state.lastNumber, isReached))
+            state.barriers.append((state.lastNumber, isReached))
             return isReached
         }
         _ = await isReached?.wait(atMost: time)
@@ -123,7 +123,7 @@ final class HookQueue: Sendable {
     private func take() -> Call? {
         while true {
             let (call, isStuck, reached) = state.withLock { $0.take() }
-            for mark in reached { mark.open() }
+            for barrier in reached { barrier.open() }
             guard let call, isStuck else { return call }
             faults.skipped(call.registered.hook)
         }
@@ -149,9 +149,9 @@ extension HookQueue.State {
     }
 
     private mutating func reached(before number: UInt64) -> [Latch] {
-        if marks.isEmpty { return [] }
-        let reached = marks.prefix { $0.number < number }
-        marks.removeFirst(reached.count)
+        if barriers.isEmpty { return [] }
+        let reached = barriers.prefix { $0.number < number }
+        barriers.removeFirst(reached.count)
         return reached.map(\.isReached)
     }
 }

@@ -64,7 +64,7 @@ extension HubRuntime {
 
     func heard(inquiry bytes: [UInt8], _ number: UInt64, from peer: NodeName) {
         if StoreInquiry.isAnswer(bytes) { return inquiries.heard(bytes, to: number, from: peer) }
-        if number == 0 { return heard(mark: bytes) }
+        if number == 0 { return heard(restoreStatus: bytes) }
         // Decoding states is too much work for an event loop.
         inquiries.answer(atMost: Limits.storeInquiries) { [self] in
             var reply = StoreInquiry(failure: StoreInquiry.unknownTopic)
@@ -114,7 +114,7 @@ extension HubRuntime {
         case .sleepers:
             try ownStorage.noteSleepers()
             durability.recorded()
-            try await untilWritten([StoredForm.sleepersMark])
+            try await untilWritten([StoredForm.sleepersKey])
         case .kinds:
             return question.states.filter {
                 let kind = ProcessKind(String(decoding: $0.value, as: UTF8.self))
@@ -126,7 +126,7 @@ extension HubRuntime {
         case .release: try await releaseDormant(question.states)
         case .lease: return try question.states.prefix(1).map(answer(lease:))
         case .pin, .free: try answer(pin: question)
-        case .mark: return [try await answer(mark: question.states.first)]
+        case .restoreStatus: return [try await answer(restoreStatus: question.states.first)]
         case .discard: try await handler.records.discardSends { [ids = Set(ids)] in ids.isEmpty || ids.contains($0) }
         case .discardAside: try await discardStatesSetAside(of: ids)
         case .answer, .failure: break

@@ -15,7 +15,7 @@ extension HubRuntime {
         let record = OperationRecord(children.map(\.id), onAnswer: onAnswer)
         guard
             storage.map({ $0.hasSleepers || !handler.ready.isOpen }) == true
-                || operationOrder.holdsBack(record.children) || deliveries.mark.phase != .open
+                || operationOrder.holdsBack(record.children) || deliveries.restoreStatus.phase != .open
         else {
             return start(children, options, as: record)
         }
@@ -115,12 +115,14 @@ extension HubRuntime {
         // Without a rollback, the machine rejects duplicate ids.
         let isUnique = options.onFailure == .rollBack && children.count > 1
         if isUnique { seen.reserveCapacity(children.count) }
-        let mark = deliveries.mark
+        let status = deliveries.restoreStatus
         // Use indices: copying a child retains each of its fields.
         for place in children.indices {
             do throws(HubError) {
                 try ChildRules.check(children[place])
-                if mark.phase != .open, mark.phase(of: children[place].id) != .open { throw HubError(restoring: id) }
+                if status.phase != .open, status.phase(of: children[place].id) != .open {
+                    throw HubError(restoring: id)
+                }
                 if isHashed, !children[place].nodes.isEmpty || !(options.nodes[children[place].id] ?? []).isEmpty,
                     options.sleepers[children[place].id] == nil
                 {

@@ -27,7 +27,7 @@ extension HubRuntime {
             let backup = UInt64(String(decoding: lease.value, as: UTF8.self))
         else { throw HubError(.notStored, StoreInquiry.unknownTopic, outcome: .notExecuted) }
         if step == .begin { try refuseBackupOfTransactions() }
-        if step != .end, deliveries.mark.phase != .open { throw HubError(restoring: id) }
+        if step != .end, deliveries.restoreStatus.phase != .open { throw HubError(restoring: id) }
         if step != .end, isPartitioned {
             let why = "hub \(id) has no quorum here, so a backup cannot hold back its deliveries"
             throw HubError(.partitioned, why, outcome: .notExecuted)
@@ -54,7 +54,7 @@ extension HubRuntime {
         let old = Set(members.map(\.incarnation))
         if Set(new.map(\.incarnation)) == old { return }
         deliveries.dropLeases()
-        showMark(to: new.filter { !old.contains($0.incarnation) }.map(\.name))
+        showRestoreStatus(to: new.filter { !old.contains($0.incarnation) }.map(\.name))
     }
 }
 

@@ -55,7 +55,7 @@ extension HubRuntime {
         case .record: try await record(entries.filter { $0.child.idle == nil }, policy)
         case .start: try await tellMembers(StoreInquiry(.recall))
         case .release:
-            try await markStopped(for: entries.filter { $0.child.kind == .heir })
+            try await saveTombstones(for: entries.filter { $0.child.kind == .heir })
             let heads = entries.filter(\.wakesByItself).compactMap { try? StoredState($0.child.id, $0.copy.head) }
             try await ask(keepers.map { ($0, StoreInquiry(.release, heads)) })
         }
@@ -131,7 +131,7 @@ extension HubRuntime {
     }
 
     /// Only a process that follows a tombstone looks for an heir.
-    private func markStopped(for heirs: [BackupEntry]) async throws(HubError) {
+    private func saveTombstones(for heirs: [BackupEntry]) async throws(HubError) {
         var tombstones = heirs.compactMap { heir in
             (try? calls.codec.decode(String.self, from: heir.child.arguments)).map {
                 StoredState(child: ChildID($0), version: FoundCopy.erased(at: heir.copy.epoch.stamp).version, value: [])
@@ -150,14 +150,14 @@ extension HubRuntime {
         observeStops()
         let ids = entries.map(\.child.id)
         let homes = homes(of: ids)
-        var (portions, marks) = ([NodeName: [StoredState]](), [Lineage.Mark]())
+        var (portions, points) = ([NodeName: [StoredState]](), [Lineage.Point]())
         for (entry, homes) in zip(entries, homes) {
             let earlier = earlier[entry.child.id] ?? StoredCopies()
             for epoch in [earlier.epoch, entry.copy.epoch] { _ = calls.observe(epoch) }
             let copy = entry.copy.renewed(under: calls.mintEpoch(), copies: homes.count, replacing: earlier.all)
             guard let state = try? StoredState(entry.child.id, copy) else { throw notRestored(entry.child.id) }
             for home in homes { portions[home, default: []].append(state) }
-            marks.append(copy.mark)
+            points.append(copy.point)
         }
         try await ask(
             portions.flatMap { home, states in
@@ -165,9 +165,9 @@ extension HubRuntime {
             })
         // A store refuses a stale or oversized state without failing the write.
         let stored = try await heads(of: ids)
-        for (id, mark) in zip(ids, marks) {
+        for (id, point) in zip(ids, points) {
             guard let winner = stored[id]?.winner,
-                ([winner.mark] + (winner.state.lineage?.earlier ?? [])).contains(where: { $0.covers(mark) })
+                ([winner.point] + (winner.state.lineage?.earlier ?? [])).contains(where: { $0.covers(point) })
             else { throw notRestored(id) }
         }
     }

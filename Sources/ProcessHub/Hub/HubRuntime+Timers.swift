@@ -143,8 +143,8 @@ extension HubRuntime {
         func remove(_ hint: WakeHint, _ version: [UInt8]) {
             removed.append(StoreWrite(StoredForm.key(of: hint), version: version, value: []))
         }
-        let mark = deliveries.mark
-        for hint in hints where !unread.contains(hint.child) && mark.phase(of: hint.child) == .open {
+        let status = deliveries.restoreStatus
+        for hint in hints where !unread.contains(hint.child) && status.phase(of: hint.child) == .open {
             switch hint.verdict(on: stored[hint.child], at: calls.wall) {
             case .keep: break
             case .remove(let version): remove(hint, version)

@@ -97,7 +97,7 @@ extension HubRuntime {
         var request = WakeRequest(child, origin: origin, calledAt: calledAt, routingFacts, durability.settings)
         request.isEntity = origin.flatMap { calls.kinds.plan(of: $0.kind) }?.entity != nil
         request.hasStartHooks = hooks.preparesStarts || hooks.altersChildren
-        (request.awaitsReunion, request.restorePhase) = (awaitsReunion, deliveries.mark.phase(of: child))
+        (request.awaitsReunion, request.restorePhase) = (awaitsReunion, deliveries.restoreStatus.phase(of: child))
         (request.isDeclaring, request.hasHubEnded) = (isDeclaring(child), isOver)
         request.isShortOfMemory = durability.memory.refusesWakes
         return request

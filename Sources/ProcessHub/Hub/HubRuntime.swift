@@ -319,7 +319,7 @@ extension HubRuntime {
     }
 
     func linkUp(_ peer: NodeName, _ incarnation: Incarnation) {
-        showMark(to: [peer])
+        showRestoreStatus(to: [peer])
         noteRelease(of: peer)
         driver.post(.linkUp(peer, incarnation))
         durability.post(.linkUp(peer))
@@ -486,7 +486,7 @@ extension HubRuntime {
         }
         for task in state.withLock({ $0.timerTasks }) { task.cancelElsewhere() }
         handler.records.end()
-        calls.bans.replace(with: RestoreMark(), of: id)
+        calls.bans.replace(with: RestoreStatus(), of: id)
         recall?.end()
         setup.end()
         handler.fitness.end()

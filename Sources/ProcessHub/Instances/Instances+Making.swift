@@ -210,7 +210,7 @@ extension Instances {
 
     /// No caller hears of a wake for a timer.
     private func logIfUnreadable(_ failure: String, of instance: Instance) {
-        guard failure.hasPrefix(StartFault.unreadableMark), instance.kind.logsUnreadable(at: Clock.elapsed()) else {
+        guard failure.hasPrefix(StartFault.unreadablePrefix), instance.kind.logsUnreadable(at: Clock.elapsed()) else {
             return
         }
         logger.error(

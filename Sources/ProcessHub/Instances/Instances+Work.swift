@@ -75,7 +75,7 @@ extension Instances {
         let heir = instance.owner.records?.heir(of: instance.child)
         instance.info.record?.state.withLock { $0.agenda.freeze(for: heir, leavesKeys: leavesKeys) }
         return await takeState(of: instance).flatMap { state in
-            Result { () throws(SealFault) in try state.withStopMark(leavesKeys: leavesKeys) }
+            Result { () throws(SealFault) in try state.withStopEntry(leavesKeys: leavesKeys) }
         }
     }
 

@@ -29,8 +29,8 @@ struct StoreInquiry: Sendable {
         /// Take a step of a backup's lease: the id names the step, and the value the backup. The answer to `begin` is
         /// a digest of the members.
         case lease
-        /// Adopt and store this ``RestoreMark``, if there is one. The answer is the member's mark.
-        case mark
+        /// Adopt and store this ``RestoreStatus``, if there is one. The answer is the member's own.
+        case restoreStatus
         /// Drop the sends of these stopped processes; without ids, of all.
         case discard
         /// Keep these encoded processes for the backups that the versions name. See ``DeliveryLeases``.

@@ -15,7 +15,7 @@ struct ReadRows {
         var node = Row.nowhere
         var kind: UInt16
         var hub: UInt16
-        private var marks: Marks = []
+        private var flags: Flags = []
 
         init(child: ChildID, kind: UInt16, hub: UInt16) {
             self.child = child
@@ -27,44 +27,44 @@ struct ReadRows {
 
         /// The hub's machine published the child. Otherwise the row only holds a local instance.
         var isDesired: Bool {
-            get { marks.contains(.desired) }
-            set { marks.set(.desired, newValue) }
+            get { flags.contains(.desired) }
+            set { flags.set(.desired, newValue) }
         }
 
         var isUnlisted: Bool {
-            get { marks.contains(.unlisted) }
-            set { marks.set(.unlisted, newValue) }
+            get { flags.contains(.unlisted) }
+            set { flags.set(.unlisted, newValue) }
         }
 
         var hasMore: Bool {
-            get { marks.contains(.more) }
-            set { marks.set(.more, newValue) }
+            get { flags.contains(.more) }
+            set { flags.set(.more, newValue) }
         }
 
         /// The child is on its way to its node.
         var isComing: Bool {
-            get { marks.contains(.coming) }
-            set { marks.set(.coming, newValue) }
+            get { flags.contains(.coming) }
+            set { flags.set(.coming, newValue) }
         }
 
         /// The hub's machine published this activation. Otherwise a call or an instance reported it first.
         var isPublished: Bool {
-            get { marks.contains(.published) }
-            set { marks.set(.published, newValue) }
+            get { flags.contains(.published) }
+            set { flags.set(.published, newValue) }
         }
     }
 
     /// Packed into one byte, because every row has these flags.
-    private struct Marks: OptionSet {
+    private struct Flags: OptionSet {
         let rawValue: UInt8
-        static let desired = Marks(rawValue: 1)
-        static let more = Marks(rawValue: 2)
-        static let coming = Marks(rawValue: 4)
-        static let published = Marks(rawValue: 8)
-        static let unlisted = Marks(rawValue: 16)
+        static let desired = Flags(rawValue: 1)
+        static let more = Flags(rawValue: 2)
+        static let coming = Flags(rawValue: 4)
+        static let published = Flags(rawValue: 8)
+        static let unlisted = Flags(rawValue: 16)
 
-        mutating func set(_ mark: Marks, _ isSet: Bool) {
-            if isSet { insert(mark) } else { remove(mark) }
+        mutating func set(_ flag: Flags, _ isSet: Bool) {
+            if isSet { insert(flag) } else { remove(flag) }
         }
     }
 

@@ -35,7 +35,7 @@ extension SendAnswer: Codable {
 
     /// Encodes the answer. An error becomes a ``RemoteError``.
     public func encode(to encoder: any Encoder) throws {
-        if case .thrown(let placeholder as Placeholder) = self { return try placeholder.mark.encode(to: encoder) }
+        if case .thrown(let placeholder as Placeholder) = self { return try placeholder.token.encode(to: encoder) }
         var list = encoder.unkeyedContainer()
         switch self {
         case .value(let value):
@@ -51,9 +51,9 @@ extension SendAnswer: Codable {
     }
 }
 
-/// Stands for the answer while a call-back is recorded. No other argument has its mark.
+/// Stands for the answer while a call-back is recorded. No other argument has its token.
 private struct Placeholder: Error {
-    let mark = String(UInt128.random(in: 0 ... .max), radix: 36)
+    let token = String(UInt128.random(in: 0 ... .max), radix: 36)
 }
 
 extension HubProcess {
@@ -102,7 +102,7 @@ extension HubProcess {
     func callBack<T: Sendable, U>(_ then: @Sendable (Self, SendAnswer<T>) async throws -> U) async throws -> CallBack {
         let placeholder = Placeholder()
         var kept = try await capture({ try await then($0, .thrown(placeholder)) }, to: self).call
-        let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(placeholder.mark))
+        let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(placeholder.token))
         guard places.count == 1 else {
             let why = "the closure `then` runs before the answer exists: it must pass it on, once and unchanged"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)

@@ -164,9 +164,9 @@ extension QueryRun {
 
     private func ask(_ index: any FieldIndexing, in fields: FieldSet, _ widenings: Int = 0) async throws -> Found? {
         var stored = try await values(of: machine.fieldsToList, in: fields, index)
-        // Most types have no marks, and the search shows if this one has. Without marks, each value has to be checked.
-        for field in machine.fieldsEquatedAsRaw where !fields.isFormer { stored[fields.mark(of: field)] = [] }
-        let unmarked = fields.isFormer ? machine.fieldsEquatedAsRaw : []
+        // Most types have no flags, and the search shows if this one has. Without flags, each value has to be checked.
+        for field in machine.fieldsEquatedAsRaw where !fields.isFormer { stored[fields.flag(of: field)] = [] }
+        let unflagged = fields.isFormer ? machine.fieldsEquatedAsRaw : []
         var attempts = 0
         var unfilled: [[UInt8]] = []
         while true {
@@ -184,7 +184,7 @@ extension QueryRun {
                 }
                 return plan
             }
-            let prefixes = Set(unmarked).union(stored.keys).map(fields.prefix)
+            let prefixes = Set(unflagged).union(stored.keys).map(fields.prefix)
             guard let (attempt, answer) = try await runBest(of: plans, listing: prefixes, index) else { return nil }
             let plan = attempt.plan
             if let tag = plan.compound, try await !canMakeUp(for: answer.gaps) {
@@ -193,7 +193,7 @@ extension QueryRun {
                 continue
             }
             if unfilled.isEmpty, !fields.isFormer { await advise(on: attempt, answer, index) }
-            for field in unmarked {
+            for field in unflagged {
                 let all = answer.values[fields.prefix(of: field)] ?? []
                 guard all.count <= Limits.scannedEntities, all.allSatisfy(fields.shapes[field].indexes(stored:)) else {
                     return nil

@@ -4,11 +4,11 @@ internal import HubCore
 internal import HubTransport
 internal import Synchronization
 
-/// Pauses a hub's deliveries on this node, as its ``DeliveryLeases`` and its ``RestoreMark`` say.
+/// Pauses a hub's deliveries on this node, as its ``DeliveryLeases`` and its ``RestoreStatus`` say.
 final class DeliveryPause: Sendable {
     private struct State {
         var leases = DeliveryLeases()
-        var mark = RestoreMark()
+        var restoreStatus = RestoreStatus()
         /// The attempts under way, by their senders.
         var attempts: [ChildID: Int] = [:]
         /// Opens when those who wait should look again.
@@ -16,15 +16,17 @@ final class DeliveryPause: Sendable {
         var isOver = false
 
         func isPaused(_ sender: ChildID, toHeir: Bool) -> Bool {
-            if mark.phase(of: sender) != .open { return true }
+            if restoreStatus.phase(of: sender) != .open { return true }
             return leases.end(after: Clock.elapsed()) != nil && !(toHeir && leases.isFreed(sender))
         }
     }
 
     private let state = Mutex(State())
 
-    var mark: RestoreMark { state.withLock { $0.mark } }
-    var isOn: Bool { state.withLock { $0.mark.phase != .open || $0.leases.end(after: Clock.elapsed()) != nil } }
+    var restoreStatus: RestoreStatus { state.withLock { $0.restoreStatus } }
+    var isOn: Bool {
+        state.withLock { $0.restoreStatus.phase != .open || $0.leases.end(after: Clock.elapsed()) != nil }
+    }
     var leases: DeliveryLeases { state.withLock { $0.leases } }
     var senders: [ChildID] { state.withLock { Array($0.attempts.keys) } }
 
@@ -50,8 +52,8 @@ final class DeliveryPause: Sendable {
         return delivery ?? (state.withLock { $0.isOver } ? .impossible(why, .notExecuted) : .missed(why, .notExecuted))
     }
 
-    func untilOpen(_ child: ChildID) async { await wait { $0.mark.phase(of: child) != .open } }
-    func whileOpening() async { await wait { $0.mark.phase == .opening } }
+    func untilOpen(_ child: ChildID) async { await wait { $0.restoreStatus.phase(of: child) != .open } }
+    func whileOpening() async { await wait { $0.restoreStatus.phase == .opening } }
 
     private func wait(while isPaused: (State) -> Bool) async {
         while let changed = state.withLock({ !$0.isOver && isPaused($0) ? $0.changed : nil }) { await changed.wait() }
@@ -90,13 +92,13 @@ final class DeliveryPause: Sendable {
     /// Lets deliveries go on, which fails the backups that are under way.
     func dropLeases() { change { $0.leases = DeliveryLeases() } }
 
-    /// - Parameter publish: called under the lock, so that marks take effect in their order.
-    /// - Returns: the mark that it replaces; `nil` if that is not earlier.
-    func adopt(_ mark: RestoreMark, publish: () -> Void) -> RestoreMark? {
-        var old: RestoreMark?
+    /// - Parameter publish: called under the lock, so that statuses take effect in their order.
+    /// - Returns: the status that it replaces; `nil` if that is not earlier.
+    func adopt(_ status: RestoreStatus, publish: () -> Void) -> RestoreStatus? {
+        var old: RestoreStatus?
         change { state in
-            guard !state.isOver, mark.isLater(than: state.mark) else { return }
-            (old, state.mark, state.leases) = (state.mark, mark, DeliveryLeases())
+            guard !state.isOver, status.isLater(than: state.restoreStatus) else { return }
+            (old, state.restoreStatus, state.leases) = (state.restoreStatus, status, DeliveryLeases())
             publish()
         }
         return old

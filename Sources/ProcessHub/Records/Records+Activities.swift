@@ -131,7 +131,7 @@ extension Records {
 
     private func begin(_ attempt: ActivityAttempt, as code: ProcessCode?, of holder: Holder, _ record: ProcessRecord) {
         let (name, running) = (attempt.send.call.method, ActivityBoard.Running(attempt: attempt))
-        let isOpen = deliveries.mark.phase(of: holder.child) == .open
+        let isOpen = deliveries.restoreStatus.phase(of: holder.child) == .open
         let mayBegin = activities.state.withLock { state in
             guard isOpen, !state.isClosed else { return false }
             if state.lanes[name]?.queue.pacer?.admitsStart(at: wall) == false { return false }

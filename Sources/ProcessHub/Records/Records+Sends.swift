@@ -99,8 +99,8 @@ extension Records {
 
     /// A restore may bring these sends back.
     private func tellToForget(_ sends: [EndedSend], of sender: ChildID) async {
-        let mark = deliveries.mark
-        for send in sends where deliveries.mark == mark { _ = await tellToForget(send, of: sender) }
+        let status = deliveries.restoreStatus
+        for send in sends where deliveries.restoreStatus == status { _ = await tellToForget(send, of: sender) }
     }
 
     private func tellIfAwake(_ send: EndedSend) async -> Delivery {

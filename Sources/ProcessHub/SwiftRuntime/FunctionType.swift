@@ -82,22 +82,22 @@ struct FunctionType: @unchecked Sendable {  // Points into read-only memory of t
         var stack: [(part: MangledName.Part, end: Int)] = []
         for (part, end) in zip(name.parts, name.ends) {
             switch part {
-            case .mark("p") where stack.last?.part == .mark("y"), .mark("t") where stack.last?.part == .mark("y"):
+            case .code("p") where stack.last?.part == .code("y"), .code("t") where stack.last?.part == .code("y"):
                 // `Any` and `Void`: an empty list of protocols or of elements.
                 stack.removeLast()
                 stack.append((.type, end))
                 continue
-            case .name, .type, .mark("y"), .mark("_"), .mark("s"), .mark("So"), .mark("SC"):
+            case .name, .type, .code("y"), .code("_"), .code("s"), .code("So"), .code("SC"):
                 stack.append((part, end))
                 continue
-            case .mark("Sg"), .mark("L"): break
-            case .mark("V"), .mark("C"), .mark("O"), .mark("E"), .mark("LL"):
+            case .code("Sg"), .code("L"): break
+            case .code("V"), .code("C"), .code("O"), .code("E"), .code("LL"):
                 guard stack.popLast() != nil else { return nil }
-            case .mark("G"):
-                while let last = stack.popLast(), last.part != .mark("y") {}
-            case .mark("p"):
+            case .code("G"):
+                while let last = stack.popLast(), last.part != .code("y") {}
+            case .code("p"):
                 // A protocol list: `_` follows the first protocol, and a named protocol is preceded by its module.
-                while let last = stack.popLast(), last.part != .mark("_") {}
+                while let last = stack.popLast(), last.part != .code("_") {}
                 if case .name = stack.last?.part { stack.removeLast() }
             default: return nil
             }

@@ -17,7 +17,7 @@ enum KindSymbol {
     /// - Returns: `nil` for a generic type.
     init?(of type: any DistributedActor.Type) {
         guard let mangled = _mangledTypeName(type), !mangled.hasSuffix("G") else { return nil }
-        self = MangledName(mangled).parts.contains(.mark("XZ")) ? .hidden(type) : .mangled(mangled)
+        self = MangledName(mangled).parts.contains(.code("XZ")) ? .hidden(type) : .mangled(mangled)
     }
 
     /// The function's method name, or `nil` if it belongs to another type.
@@ -52,7 +52,7 @@ extension MangledName {
     fileprivate func method(ofClass name: String) -> Int? {
         for index in parts.indices where parts[index] == .name(name) {
             let end = self.end(ofName: index)
-            guard self[end] == .mark("C") else { continue }
+            guard self[end] == .code("C") else { continue }
             let next = end + 1
             // Skip matches that are an enclosing type, or a parameter type of an enclosing function.
             guard case .name = self[next], !isType(at: next), !isTypeOfModule(at: next) else { continue }
@@ -64,19 +64,19 @@ extension MangledName {
     /// Whether the declaration that is named here is a type.
     fileprivate func isType(at index: Int) -> Bool {
         guard case .name = self[index] else { return false }
-        return isTypeMark(self[end(ofName: index)])
+        return isTypeCode(self[end(ofName: index)])
     }
 
     private func isTypeOfModule(at index: Int) -> Bool { isType(at: index + 1) }
 
-    private func isTypeMark(_ part: Part?) -> Bool {
-        part == .mark("C") || part == .mark("V") || part == .mark("O") || part == .mark("P")
+    private func isTypeCode(_ part: Part?) -> Bool {
+        part == .code("C") || part == .code("V") || part == .code("O") || part == .code("P")
     }
 
     /// The index after a name and its private or local discriminator.
     private func end(ofName index: Int) -> Int {
-        if self[index + 1] == .mark("L") { return index + 2 }
-        if case .name = self[index + 1], self[index + 2] == .mark("LL") { return index + 3 }
+        if self[index + 1] == .code("L") { return index + 2 }
+        if case .name = self[index + 1], self[index + 2] == .code("LL") { return index + 3 }
         return index + 1
     }
 
@@ -85,13 +85,13 @@ extension MangledName {
     /// - Parameter start: the index after the method's declaring type.
     fileprivate func methodName(at start: Int, parameters: Int) -> MethodName? {
         // For an extension in another module, the module name comes first.
-        let start = self[start + 1] == .mark("E") ? start + 2 : start
+        let start = self[start + 1] == .code("E") ? start + 2 : start
         guard case .name(let base) = self[start] else { return nil }
         var labels = ""
         var index = end(ofName: start)
-        let isUnlabelled = self[index] == .mark("y")
+        let isUnlabelled = self[index] == .code("y")
         for _ in 0..<parameters {
-            if isUnlabelled || self[index] == .mark("_") {
+            if isUnlabelled || self[index] == .code("_") {
                 labels += "_:"
             } else if case .name(let label) = self[index] {
                 labels += "\(label):"

@@ -11,7 +11,7 @@ struct MangledName {
         /// A substitution of anything but an identifier, or a standard library type.
         case type
         /// An operator without its numbers.
-        case mark(String)
+        case code(String)
     }
 
     /// Everything up to the first operator that is not known.
@@ -57,7 +57,7 @@ struct MangledName {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): readIdentifier()
         case UInt8(ascii: "A"): readMentioned()
         case UInt8(ascii: "S"): readStandardType()
-        default: Self.length(ofReference: byte).map { readReference($0) } ?? readMark()
+        default: Self.length(ofReference: byte).map { readReference($0) } ?? readCode()
         }
     }
 
@@ -167,7 +167,7 @@ struct MangledName {
         guard let letter = take(), count <= text.count else { return false }
         switch letter {
         case "g": addType("Sg")
-        case "o", "C": parts.append(.mark("S\(letter)"))
+        case "o", "C": parts.append(.code("S\(letter)"))
         default:
             if letter == "c", take() == nil { return false }
             parts.append(contentsOf: repeatElement(.type, count: count))
@@ -175,79 +175,79 @@ struct MangledName {
         return true
     }
 
-    private mutating func addType(_ mark: String) {
-        parts.append(.mark(mark))
+    private mutating func addType(_ code: String) {
+        parts.append(.code(code))
         mentioned.append(.type)
     }
 
     // MARK: Other operators
 
-    private mutating func readMark() -> Bool {
+    private mutating func readCode() -> Bool {
         guard let first = take() else { return false }
         switch first {
         case "C", "V", "O", "P", "a", "G":
             addType("\(first)")
             return true
         case "L", "X", "Y", "Q", "R", "f", "v", "i", "B", "H", "T":
-            return readLongMark(first)
+            return readLongCode(first)
         case "q":
             parts.append(.type)
             return takeParameter()
         case "r":
             while take("z") || takeIndex() {}
-            parts.append(.mark("l"))
+            parts.append(.code("l"))
             return take("l")
         case "g", "$":
-            parts.append(.mark("\(first)"))
+            parts.append(.code("\(first)"))
             _ = take("n")
             return takeIndex()
         case "I", "M", "W":
             return false
         default:
-            parts.append(.mark("\(first)"))
+            parts.append(.code("\(first)"))
             return first.isLetter || first == "_"
         }
     }
 
     /// An operator of two letters, with the numbers that follow some of them.
-    private mutating func readLongMark(_ first: Character) -> Bool {
+    private mutating func readLongCode(_ first: Character) -> Bool {
         if first == "L", takeIndex() {
-            parts.append(.mark("L"))
+            parts.append(.code("L"))
             return true
         }
         if first == "R", next == UInt8(ascii: "z") || next == UInt8(ascii: "_") || next == UInt8(ascii: "d") || isDigit
         {
-            parts.append(.mark("R"))
+            parts.append(.code("R"))
             return takeParameter()
         }
         guard let second = take() else { return false }
-        let mark = "\(first)\(second)"
-        switch mark {
+        let code = "\(first)\(second)"
+        switch code {
         case "Qa", "Qx", "QX", "Qz", "QZ", "XY":
-            addType(mark)
+            addType(code)
             return true
         case "Qy", "QY":
-            addType(mark)
+            addType(code)
             return takeParameter()
         case "Qo":
-            addType(mark)
+            addType(code)
             return takeIndex()
         case "Rb", "Rc", "RC", "Rh", "Rp", "RP", "Rs", "Rt", "RT", "Rv", "RV":
-            parts.append(.mark(mark))
+            parts.append(.code(code))
             return takeParameter()
         case "Ri", "Rj", "RJ":
-            parts.append(.mark(mark))
+            parts.append(.code(code))
             return takeIndex() && takeParameter()
         case "QR", "QU", "Qe", "RI", "fU", "fu", "fA", "Bi", "Bf", "Bv", "HA", "HD", "HI":
-            parts.append(.mark(mark))
+            parts.append(.code(code))
             return takeIndex()
         case "XM", "Xm", "XS", "Yj", "QS", "va", "vl", "ia", "il":
-            parts.append(.mark(mark))
+            parts.append(.code(code))
             return take() != nil
         case "Rl", "Rm", "RM", "Xz", "fM":
             return false
         default:
-            parts.append(.mark(mark))
+            parts.append(.code(code))
             return second.isLetter
         }
     }

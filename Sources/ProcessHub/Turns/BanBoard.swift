@@ -8,7 +8,7 @@ final class BanBoard: Sendable {
     private let hubs = Mutex<[HubID: Bans]>([:])
     /// Spares calls the lock.
     private let isInUse = Atomic(false)
-    private let restores = Mutex<[HubID: RestoreMark]>([:])
+    private let restores = Mutex<[HubID: RestoreStatus]>([:])
     private let isAnyClosed = Atomic(false)
 
     subscript(hub: HubID) -> Bans { hubs.withLock { $0[hub] } ?? Bans() }
@@ -19,9 +19,9 @@ final class BanBoard: Sendable {
         }
     }
 
-    func replace(with mark: RestoreMark, of hub: HubID) {
+    func replace(with status: RestoreStatus, of hub: HubID) {
         restores.withLock { restores in
-            restores[hub] = mark.phase == .closed ? mark : nil
+            restores[hub] = status.phase == .closed ? status : nil
             isAnyClosed.store(!restores.isEmpty, ordering: .relaxed)
         }
     }

@@ -8,7 +8,7 @@ struct UnreadableState: Error, CustomStringConvertible {
     let description: String
 
     init(of kind: ProcessKind, _ error: any Error) {
-        let text = StartFault.unreadableMark + "\(kind): \(Self.reason(error))"
+        let text = StartFault.unreadablePrefix + "\(kind): \(Self.reason(error))"
         description = text.capped(bytes: ObservationLimits.errorBytes)
     }
 

@@ -61,7 +61,7 @@ struct FlowTests {
             flow.latest = choice.winner
             let id = Lineage.ID(flow.epoch.stamp, number: 0, copies: 2)
             flow.lineage = choice.lineage(id, under: flow.epoch, era: Self.main.era, silent: 0)
-            #expect(flow.branched(copies: 3, era: .zero).unchangedSince == (found.count == 1 ? found[0].mark : nil))
+            #expect(flow.branched(copies: 3, era: .zero).unchangedSince == (found.count == 1 ? found[0].point : nil))
         }
     }
 }

@@ -51,8 +51,8 @@ struct StateChoiceTests {
         arguments: [2, 9] as [UInt64])
     func unsaved(time: UInt64) {
         var branch = Lineage(
-            Lineage.ID(Self.epoch(time).stamp, number: 1, copies: 1), era: .zero, earlier: [state(2, turns: 2).mark])
-        branch.confirmed = state(2, turns: 1).mark
+            Lineage.ID(Self.epoch(time).stamp, number: 1, copies: 1), era: .zero, earlier: [state(2, turns: 2).point])
+        branch.confirmed = state(2, turns: 1).point
         let own = state(time, turns: 10, in: branch)
         let choice = StateChoice(among: [state(3, turns: 3)], own: own, answersFromStore: true)
         #expect(choice.winner == state(3, turns: 3) && choice.losers.isEmpty)
@@ -91,7 +91,7 @@ struct StateChoiceTests {
     @Test("turns that no holder confirmed do not win a fork", arguments: [4, 5, 6] as [UInt64])
     func unconfirmed(confirmed: UInt64) {
         var lineage = Self.main
-        lineage.confirmed = state(2, turns: confirmed).mark
+        lineage.confirmed = state(2, turns: confirmed).point
         let cutOff = state(2, turns: 90, in: lineage)
         let next = state(
             3, turns: 6, in: self.lineage(3, from: [state(2, turns: 5)], silent: 0, era: Self.epoch(2).stamp))
@@ -178,13 +178,13 @@ struct StateChoiceTests {
 
     @Test("an instance that begins many lines still covers the lines of earlier instances")
     func manyLines() {
-        func mark(_ time: UInt64, _ number: UInt32) -> Lineage.Mark {
+        func point(_ time: UInt64, _ number: UInt32) -> Lineage.Point {
             let stamp = Stamp(time: time, incarnation: Incarnation(rawValue: 1))
-            return Lineage.Mark(Lineage.ID(stamp, number: number, copies: 2), Epoch(stamp), turns: .max)
+            return Lineage.Point(Lineage.ID(stamp, number: number, copies: 2), Epoch(stamp), turns: .max)
         }
-        var lineage = Lineage(mark(2, 100).lineage, era: .zero)
-        lineage.name(mark(1, 0))
-        for number in 0..<100 as Range<UInt32> { lineage.name(mark(2, number)) }
-        #expect(lineage.earlier == (92..<100).reversed().map { mark(2, $0) } + [mark(1, 0)])
+        var lineage = Lineage(point(2, 100).lineage, era: .zero)
+        lineage.name(point(1, 0))
+        for number in 0..<100 as Range<UInt32> { lineage.name(point(2, number)) }
+        #expect(lineage.earlier == (92..<100).reversed().map { point(2, $0) } + [point(1, 0)])
     }
 }

@@ -109,7 +109,7 @@ private struct Model: Hashable {
             if fence <= epoch { step { model, _ in model.reply(own.updates, after: own.known, then: .serving) } }
         case .serving:
             if fence <= epoch { step { model, _ in model.reply(own.updates, after: acknowledged, then: .serving) } }
-            // Its update was a stop mark, which the tombstone stands for.
+            // Its update was a stop entry, which the tombstone stands for.
             if own.updates >> epoch == 1 {
                 step { model, _ in model.put(own.updates, as: 10 * epoch + 9) ? .over : .serving }
             }

@@ -8,7 +8,7 @@ import Testing
 struct DecidedChunksTests {
     private let key = ChunkKey(operation: RequestID(caller: Incarnation(rawValue: 1), sequence: 7), chunk: 0)
     private let slot = Slot(3)
-    private let starting = ItemState.starting(stamp: .zero, mark: 1, isOurs: true)
+    private let starting = ItemState.starting(stamp: .zero, position: 1, isOurs: true)
 
     private func places(_ chunk: UInt32, _ count: Int) -> [ItemPlace] {
         (0..<count).map { ItemPlace(chunk: chunk, place: UInt8($0)) }

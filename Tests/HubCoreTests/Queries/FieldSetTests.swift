@@ -33,16 +33,16 @@ struct FieldSetTests {
         #expect(text(fields.leftOut.layout).hasSuffix(" 5gbQVG2KX[<"))
     }
 
-    @Test("a field gets a new tag with a new version of changes, or a type that may have marks")
+    @Test("a field gets a new tag with a new version of changes, or a type that may have flags")
     func newTags() throws {
         var mail = shape("mail", .text)
         let before = try FieldSet([mail], of: "Order", stateVersion: 1).prefix(of: 0)
         #expect(try FieldSet([mail], of: "Order", stateVersion: 1, changeVersion: 2).prefix(of: 0) != before)
         mail.operators.hashesAsRaw = { _ in false }
-        let marked = try FieldSet([mail], of: "Order", stateVersion: 1)
-        #expect(marked.prefix(of: 0) != before)
+        let flagged = try FieldSet([mail], of: "Order", stateVersion: 1)
+        #expect(flagged.prefix(of: 0) != before)
         #expect(
-            text(marked.row(of: [.text("Ada")]).entries) == #" SIXA@E=YP56 ^[S7Ik9OiY; WTFg?e>F3b8sAda! 9ma=<57d6D<!"#)
+            text(flagged.row(of: [.text("Ada")]).entries) == #" SIXA@E=YP56 ^[S7Ik9OiY; WTFg?e>F3b8sAda! 9ma=<57d6D<!"#)
     }
 
     @Test("the bytes of values stay, and they can be read back")

@@ -117,14 +117,14 @@ struct HorizonTests {
         for _ in 0..<1_000 {
             world.run(for: .microseconds(100))
             for (number, desiredEntry) in desiredEntries.enumerated()
-            where world.nodes[0].holds("n1", desiredEntry.mark) {
+            where world.nodes[0].holds("n1", desiredEntry.position) {
                 let isHeld =
                     world.nodes[1].horizon >= desiredEntry.stamp
                     || world.holds(ChildID(rawValue: "c\(number)"), at: desiredEntry.stamp, on: 1)
                 if !isHeld { untold += 1 }
             }
         }
-        #expect(untold == 0 && desiredEntries.allSatisfy { world.nodes[0].holds("n1", $0.mark) })
+        #expect(untold == 0 && desiredEntries.allSatisfy { world.nodes[0].holds("n1", $0.position) })
         #expect(world.nodes[0].counts.stopped == 2 && world.nodes[1].counts.running == 0)
     }
 
@@ -139,7 +139,7 @@ struct HorizonTests {
         let covered = world.start("covered", on: 0)
         world.run(for: .microseconds(250))
         #expect(world.notes[0].contains(.dropped("covered")))
-        #expect(world.nodes[0].holders(of: covered.mark) == 1 && before.mark < covered.mark)
+        #expect(world.nodes[0].holders(of: covered.position) == 1 && before.position < covered.position)
     }
 
     @Test("a start after a stop supersedes the tombstone, so the horizon does not rise")

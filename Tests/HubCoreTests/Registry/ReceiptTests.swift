@@ -22,7 +22,7 @@ struct ReceiptTests {
     }
 
     private static func isHeld(_ world: RegistryWorld) -> Bool {
-        world.nodes[0].holds(world.nodes[1].node, DesiredMark(world.nodes[0].log.last))
+        world.nodes[0].holds(world.nodes[1].node, LogPosition(world.nodes[0].log.last))
     }
 
     @Test("an awaited receipt is sent at once")

@@ -188,14 +188,14 @@ struct RegistryTests {
         var world = exchanged(3)
         world.cuts = [[0, 2]]
         let recorded = world.start("a", on: 0)
-        #expect(world.nodes[0].holders(of: recorded.mark) == 1)
+        #expect(world.nodes[0].holders(of: recorded.position) == 1)
         world.run(for: .milliseconds(10))
-        #expect(world.nodes[0].holders(of: recorded.mark) == 2)
-        #expect(world.nodes[0].holds("n1", recorded.mark) && !world.nodes[0].holds("n2", recorded.mark))
-        #expect(world.notes[0].contains(.held("n1", upTo: recorded.mark)))
+        #expect(world.nodes[0].holders(of: recorded.position) == 2)
+        #expect(world.nodes[0].holds("n1", recorded.position) && !world.nodes[0].holds("n2", recorded.position))
+        #expect(world.notes[0].contains(.held("n1", upTo: recorded.position)))
         world.cuts = []
         world.run(for: .seconds(5))
-        #expect(world.nodes[0].holders(of: recorded.mark) == 3)
+        #expect(world.nodes[0].holders(of: recorded.position) == 3)
     }
 
     @Test("a node acknowledges a desired entry at once, with one message")
@@ -340,7 +340,7 @@ struct RegistryTests {
         let recorded = world.start("a", on: 0)
         world.start("b", on: 1)
         world.run(for: .seconds(1))
-        #expect(world.nodes[0].holds("n1", recorded.mark))
+        #expect(world.nodes[0].holds("n1", recorded.position))
         world.now.wallMilliseconds += 10
         world.nodes[1] = Registry(node: "n1", incarnation: world.nodes[1].hubRun.incarnation, at: world.now)
         world.meet(version: 2)
@@ -392,7 +392,7 @@ struct RegistryTests {
         world.act(0) { $0.linked("n1", old, at: $1, into: &$2) }
         let recorded = world.start("late", on: 0)
         world.run(for: .seconds(3))
-        #expect(world.nodes[0].holds("n1", recorded.mark) && world.firstDifference() == nil)
+        #expect(world.nodes[0].holds("n1", recorded.position) && world.firstDifference() == nil)
     }
 
     @Test("a new stamp is higher than every stamp received (S2)")

@@ -136,12 +136,12 @@ extension BuggyHub {
         while let slot = machine.acknowledgements.awaitingHosts.popFirst() {
             machine.acknowledgements.isAwaitingHosts.remove(slot)
             for place in machine.hub.decided.watchers(of: slot) {
-                guard case .stopping(let stamp, let mark, let hosts) = machine.hub.decided.state(of: place) else {
+                guard case .stopping(let stamp, let position, let hosts) = machine.hub.decided.state(of: place) else {
                     continue
                 }
                 machine.hub.decided.unwatch(slot, place)
                 machine.acknowledgements.awaitHolders(
-                    .stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &machine.hub)
+                    .stopped(hosts: hosts, holders: 1), stamp, LogPosition(position), slot, place, &machine.hub)
             }
         }
         machine.acknowledgements.awaitingDue = 0

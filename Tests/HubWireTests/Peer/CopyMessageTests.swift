@@ -9,20 +9,22 @@ import Testing
     private static func epoch(_ time: UInt64) -> Epoch {
         Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 9)))
     }
-    private static let mark = Lineage.Mark(Lineage.ID(epoch(2).stamp, number: 1, copies: 3), epoch(3), turns: 4)
+    private static let point = Lineage.Point(Lineage.ID(epoch(2).stamp, number: 1, copies: 3), epoch(3), turns: 4)
     private static let roster = RosterNews(
         own: Keeper("a", id: 1), era: epoch(1).stamp, keepers: [Keeper("a", id: 1), Keeper("b", id: 2)], retired: [3],
         replaced: [2])
 
     private static func copy(hasLine: Bool) -> FoundCopy {
         var state = HandedState(bytes: [7], gate: GateCopy(epoch: epoch(5), version: 6, since: epoch(4)))
-        if hasLine { state.lineage = Lineage(mark.lineage, era: epoch(1).stamp, earlier: [mark], unchangedSince: mark) }
+        if hasLine {
+            state.lineage = Lineage(point.lineage, era: epoch(1).stamp, earlier: [point], unchangedSince: point)
+        }
         return FoundCopy(state: state, number: 8)
     }
 
     private static var question: FenceQuestion {
         var question = FenceQuestion(number: 300, child: "c", epoch: epoch(5))
-        (question.known, question.isRepeated) = (mark, true)
+        (question.known, question.isRepeated) = (point, true)
         return question
     }
 
@@ -38,7 +40,7 @@ import Testing
             [.promised, .unsure, .refused(epoch(6)), .failed].map { FenceAnswer(number: 300, $0, states: 1) }, serial: 2
         ),
         .candidate(FenceCandidate(number: 300, serial: 2, index: 1), copy(hasLine: true)),
-        .stray("c", copy(hasLine: true)), .covered("c", mark), .asideList(["5.9.6"], discarded: ["x"]),
+        .stray("c", copy(hasLine: true)), .covered("c", point), .asideList(["5.9.6"], discarded: ["x"]),
         .asideWanted(["5.9.6"]), .aside(copy(hasLine: true)), .restore(copy(hasLine: false), request: 3),
         .restored(request: 3), .unchanged("c", epoch(5), number: 8),
     ]
@@ -129,11 +131,11 @@ import Testing
     @Test("what the holders confirmed travels with a state's line")
     func confirmed() throws {
         var copy = Self.copy(hasLine: true)
-        copy.state.lineage?.confirmed = Self.mark
+        copy.state.lineage?.confirmed = Self.point
         let message = HubMessage.copy(.state("c", copy))
         #expect(try HubMessage.decode(message.encoded) == message)
-        let mark = "000000000000000200000000000000090103010000000000000003000000000000000904"
-        #expect(try message.encoded.hex.hasSuffix(mark + mark))
+        let point = "000000000000000200000000000000090103010000000000000003000000000000000904"
+        #expect(try message.encoded.hex.hasSuffix(point + point))
     }
 
     @Test("a message that is cut anywhere is refused", arguments: messages.indices)

@@ -363,11 +363,11 @@ extension RestoredSendsTests {
             let options = RestoreOptions(existing: .overwrite, ids: ["a", "z"])
             await interrupt(hub, at: "save", options)
             try await cluster.restartAll(crashing: true)
-            #expect(cluster.hub.runtime.deliveries.mark.value == [2, 0x61, 0x0A, 0x7A], "the stored format")
+            #expect(cluster.hub.runtime.deliveries.restoreStatus.value == [2, 0x61, 0x0A, 0x7A], "the stored format")
             await expectClosed(cluster.hub, ["a", "z"])
             try await account("other", cluster.hub).add(1)
             #expect(try await cluster.hub.restoreBackup(from: file, options: options) == 2)
-            #expect(cluster.hub.runtime.deliveries.mark.value == [1])
+            #expect(cluster.hub.runtime.deliveries.restoreStatus.value == [1])
         }
     }
 }

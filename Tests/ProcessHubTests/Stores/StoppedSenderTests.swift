@@ -115,7 +115,7 @@ struct StoppedSenderTests {
                 try await cluster.hub.stop("payer", options: .init(deadline: .seconds(1)))
             }
             #expect(error?.outcome == .unknown)
-            // The heir starts only after the mark is saved.
+            // The heir starts only after the stop entry is saved.
             try await eventually { store.asked.load(ordering: .relaxed) > 0 }
             try await cluster.crash(host)
             store.hangs.store(false, ordering: .relaxed)

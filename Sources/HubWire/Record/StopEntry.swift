@@ -6,23 +6,23 @@ extension HandedState {
     /// The last state of a stopped process. A store wakes it at once, so that a successor can finish the stop.
     ///
     /// It takes the record as it is, and so needs none of the process's code.
-    package func withStopMark(leavesKeys: Bool) throws(SealFault) -> HandedState {
+    package func withStopEntry(leavesKeys: Bool) throws(SealFault) -> HandedState {
         // A successor of a blank state has nothing to forget.
         if isBlank { return self }
-        var marked = self
+        var stopped = self
         do {
-            let mark = try RecordContents(self).library.stopMark(leavesKeys: leavesKeys)
+            let entry = try RecordContents(self).library.stopEntry(leavesKeys: leavesKeys)
             if let position {
-                if !mark.isEmpty { marked.append(try RecordForm.frame(of: mark, after: position.hash)) }
+                if !entry.isEmpty { stopped.append(try RecordForm.frame(of: entry, after: position.hash)) }
             } else {
-                marked = try RecordForm.record(of: [.state(version: stateVersion, bytes)] + mark, gate: gate)
+                stopped = try RecordForm.record(of: [.state(version: stateVersion, bytes)] + entry, gate: gate)
             }
         } catch {
             throw .noState("its record cannot be read: \(error)")
         }
-        marked.due = 0
-        marked.fields = fields?.withoutEntries
-        return marked
+        stopped.due = 0
+        stopped.fields = fields?.withoutEntries
+        return stopped
     }
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Whether a hub's latest restore keeps callers and senders out. Members store it and pass it on; the later mark wins.
-package struct RestoreMark: Equatable, Sendable {
+/// Whether a hub's latest restore keeps callers and senders out. Members store it and pass it on; the later status wins.
+package struct RestoreStatus: Equatable, Sendable {
     package enum Phase: UInt8, Sendable {
         /// Calls and starts fail. Deliveries, timers and `run()` wait. → opening
         case closed
@@ -18,25 +18,25 @@ package struct RestoreMark: Equatable, Sendable {
     /// The only processes that it concerns; `nil` for all.
     package private(set) var only: Set<ChildID>?
 
-    /// The mark of a hub that was never restored.
+    /// The status of a hub that was never restored.
     package init() {}
 
     package func phase(of child: ChildID) -> Phase { only?.contains(child) == false ? .open : phase }
 
-    package func isLater(than other: RestoreMark) -> Bool { other.version.lexicographicallyPrecedes(version) }
+    package func isLater(than other: RestoreStatus) -> Bool { other.version.lexicographicallyPrecedes(version) }
 
-    /// The mark of a new restore, which takes over from an unfinished one.
+    /// The status of a new restore, which takes over from an unfinished one.
     ///
-    /// - Parameter time: on the wall clock, to outrank the marks of nodes that are away.
+    /// - Parameter time: on the wall clock, to outrank the statuses of nodes that are away.
     /// - Returns: `nil` if its end would let callers reach what the unfinished one has left half done.
-    package func closed(by restore: UInt64, only: Set<ChildID>?, at time: UInt64) -> RestoreMark? {
+    package func closed(by restore: UInt64, only: Set<ChildID>?, at time: UInt64) -> RestoreStatus? {
         guard phase == .open || only == nil || only == self.only else { return nil }
         var next = self
         (next.number, next.restore, next.phase, next.only) = (max(number &+ 1, time), restore, .closed, only)
         return next
     }
 
-    package func advanced(to phase: Phase) -> RestoreMark {
+    package func advanced(to phase: Phase) -> RestoreStatus {
         var next = self
         next.phase = phase
         // Every release can then read it.
@@ -47,9 +47,9 @@ package struct RestoreMark: Equatable, Sendable {
 
 // MARK: - In stores and between members
 
-extension RestoreMark {
+extension RestoreStatus {
     private static let format: UInt8 = 1
-    /// A line for each id. Release 1.2 ignores such a mark.
+    /// A line for each id. Release 1.2 ignores such a status.
     private static let formatOfSeveral: UInt8 = 2
 
     package var version: [UInt8] {
