@@ -128,7 +128,7 @@ bool hub_traps_catch(hub_trap_callback callback) {
 void hub_traps_release(void) { atomic_store(&is_released, true); }
 
 void hub_traps_prepare_thread(void) {
-  if (!atomic_load_explicit(&is_catching, memory_order_relaxed) || is_prepared) return;
+  if (!atomic_load_explicit(&is_catching, memory_order_acquire) || is_prepared) return;
   is_prepared = true;
   hub_soundness_prepare_thread();
   stack_t stack;

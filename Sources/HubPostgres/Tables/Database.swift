@@ -22,7 +22,7 @@ final class Database: Sendable {
     /// - Parameter columns: how many each row must have.
     @discardableResult
     func rows(of statement: String, _ parameters: [PostgresParameter], columns: Int = 1) async throws -> [[[UInt8]]] {
-        if !isPrepared.load(ordering: .relaxed) { try await prepare() }
+        if !isPrepared.load(ordering: .acquiring) { try await prepare() }
         do {
             let rows = try await driver.rows(of: statement, parameters)
             guard rows.allSatisfy({ $0.count == columns }) else {
@@ -49,19 +49,19 @@ final class Database: Sendable {
 
     /// `false` until a role that may has revised the functions.
     func mayReadInWrites() async throws -> Bool {
-        if !isPrepared.load(ordering: .relaxed) { try await prepare() }
+        if !isPrepared.load(ordering: .acquiring) { try await prepare() }
         return hasReadingWrite.load(ordering: .relaxed)
     }
 
     /// `false` until a role that may has added the columns and the table for fields.
     func mayIndex() async throws -> Bool {
-        if !isPrepared.load(ordering: .relaxed) { try await prepare() }
+        if !isPrepared.load(ordering: .acquiring) { try await prepare() }
         return hasEntries.load(ordering: .relaxed)
     }
 
     /// `false` until a role that may has added the functions of ``Schema/commits``.
     func mayCommit() async throws -> Bool {
-        if !isPrepared.load(ordering: .relaxed) { try await prepare() }
+        if !isPrepared.load(ordering: .acquiring) { try await prepare() }
         return hasCommits.load(ordering: .relaxed)
     }
 
@@ -100,7 +100,7 @@ final class Database: Sendable {
         }
         if isReadOnly {
             guard version > 0 else { throw PostgresFailure("no hub has used this database") }
-            return isPrepared.store(true, ordering: .relaxed)
+            return isPrepared.store(true, ordering: .releasing)
         }
         if version < Schema.steps.count { _ = try await driver.rows(of: Schema.upgrade, []) }
         if revision < Schema.revisions.count { _ = try await driver.rows(of: Schema.revise, []) }
@@ -111,6 +111,6 @@ final class Database: Sendable {
         let mayCommit = try await !driver.rows(of: Schema.mayCommit, []).isEmpty
         hasCommits.store(mayIndex && mayCommit, ordering: .relaxed)
         hasSizes.store(false, ordering: .relaxed)
-        isPrepared.store(true, ordering: .relaxed)
+        isPrepared.store(true, ordering: .releasing)
     }
 }

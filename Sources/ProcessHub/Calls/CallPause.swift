@@ -52,8 +52,10 @@ final class CallPause: Sendable {
 
     /// Whether turns are held back; read on every call.
     var isOn: Bool {
-        if flag.load(ordering: .relaxed) { return true }
-        guard Clock.coarseNanoseconds() &- lastPulse.load(ordering: .relaxed) > patience else { return false }
+        // The pulse is read first, so that a call which sees a tick also sees the hold that the tick began.
+        let lastTick = lastPulse.load(ordering: .acquiring)
+        if flag.load(ordering: .acquiring) { return true }
+        guard Clock.coarseNanoseconds() &- lastTick > patience else { return false }
         return presume()
     }
 
@@ -74,7 +76,7 @@ final class CallPause: Sendable {
     func pulse() -> Bool {
         state.withLock { state in
             // A last tick may still be running when the node stops.
-            if !state.isResting { lastPulse.store(Clock.coarseNanoseconds(), ordering: .relaxed) }
+            if !state.isResting { lastPulse.store(Clock.coarseNanoseconds(), ordering: .releasing) }
             return flag.load(ordering: .relaxed) && state.isPresumed
         }
     }
@@ -86,12 +88,12 @@ final class CallPause: Sendable {
     func rest() {
         state.withLock { state in
             state.isResting = true
-            lastPulse.store(.max, ordering: .relaxed)
+            lastPulse.store(.max, ordering: .releasing)
         }
     }
 
     /// Like `isOn`, but never starts a hold.
-    var hasBegun: Bool { flag.load(ordering: .relaxed) }
+    var hasBegun: Bool { flag.load(ordering: .acquiring) }
 
     var heldCount: Int { state.withLock { $0.calls.count + $0.waiters.count } }
 
@@ -113,7 +115,7 @@ final class CallPause: Sendable {
                 return (state.calls, [:])
             }
             defer { state = State(last: state.last) }
-            flag.store(false, ordering: .relaxed)
+            flag.store(false, ordering: .releasing)
             return (nil, state.waiters)
         }
         for waiter in waiters.sorted(by: { $0.key < $1.key }) { waiter.value.fulfill(true) }

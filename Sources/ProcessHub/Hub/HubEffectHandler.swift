@@ -249,7 +249,7 @@ extension HubEffectHandler {
         case .sizeChanged(let size): durability.post(.sizeChanged(size))
         case .locked(let isLocked): self.isLocked.store(isLocked, ordering: .relaxed)
         case .informed(let isInformed):
-            self.isInformed.store(isInformed, ordering: .relaxed)
+            self.isInformed.store(isInformed, ordering: .releasing)
             guard isInformed else { return }
             ready.open()
             calls.sender.informed(of: hub)

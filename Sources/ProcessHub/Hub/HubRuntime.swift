@@ -153,7 +153,7 @@ final class HubRuntime: NodeComponent {
                 takesChildren: { [weak self] in
                     self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
                 }, durability: handler.durability,
-                isInformed: { handler.isInformed.load(ordering: .relaxed) },
+                isInformed: { handler.isInformed.load(ordering: .acquiring) },
                 exemptFromBackup: { [weak self] in await self?.exemptFromBackup($0) },
                 isDamaged: { [weak self] in await self?.isDamaged($0) == true }))
     }
@@ -247,7 +247,7 @@ extension HubRuntime {
 
     var members: [Member] { state.withLock { $0.view?.members ?? [] } }
 
-    var isInformed: Bool { handler.isInformed.load(ordering: .relaxed) }
+    var isInformed: Bool { handler.isInformed.load(ordering: .acquiring) }
     /// After a full restart, whether the members that may hold newer state have returned or timed out.
     var isReunited: Bool { driver.look { $0.isReunited(at: Clock.elapsed()) } }
     var hasSteppedAside: Bool { handler.hasSteppedAside.load(ordering: .relaxed) }

@@ -8,10 +8,10 @@ internal import Synchronization
 final class Tenure: Sendable {
     private let end = Atomic<Int64>(.min)
 
-    var holds: Bool { Clock.elapsedNanoseconds() < end.load(ordering: .relaxed) }
+    var holds: Bool { Clock.elapsedNanoseconds() < end.load(ordering: .acquiring) }
 
-    func hold(until instant: Instant) { end.store(instant.nanoseconds, ordering: .relaxed) }
-    func close() { end.store(.min, ordering: .relaxed) }
+    func hold(until instant: Instant) { end.store(instant.nanoseconds, ordering: .releasing) }
+    func close() { end.store(.min, ordering: .releasing) }
 }
 
 /// A turn was not started because the node may no longer own the child.
