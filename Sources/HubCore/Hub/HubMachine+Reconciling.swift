@@ -111,6 +111,7 @@ extension HubMachine {
         for (place, child) in children.enumerated() {
             hub.budget -= 1
             guard let slot = hub.registry.slot(of: child) else { continue }
+            // If the strategy has not answered for every child, hashing decides.
             let owner =
                 rows.count == children.count
                 ? rows[place].first : hub.candidates.owner(ofHash: hub.registry.hash(of: slot))

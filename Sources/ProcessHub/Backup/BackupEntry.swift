@@ -7,7 +7,7 @@ internal import HubWire
 struct BackupEntry: Sendable {
     /// The size of a batch, unless one process is larger.
     private static let batchBytes = 512 << 10
-    /// A due time that has always passed.
+    /// A due time that is always in the past.
     private static let dueAtOnce: Int64 = 0
     private static let withoutState = FoundCopy(
         state: HandedState(bytes: [], stateVersion: 0, gate: GateCopy(epoch: .none, version: 0, since: .none)),
@@ -39,6 +39,7 @@ struct BackupEntry: Sendable {
     var head: BackupEntry { BackupEntry(child, copy.head) }
 
     /// Encodes entries. A batch has a list of the user's processes, and then one of system processes if there are any.
+    /// Release 1.0 reads only the first list.
     static func batches(of entries: [BackupEntry]) throws -> [[UInt8]] {
         try entries.map { try StoredState($0.child.id, $0.copy) }.batches(bytes: batchBytes).map { states in
             var writer = ByteWriter()

@@ -4,7 +4,7 @@ internal import HubCore
 internal import Synchronization
 
 extension CallServer {
-    /// The result of ending a turn. The task of a remote call goes on with the work in it, which saves starting a task.
+    /// The result of ending a turn. The task of a remote call does the next work itself, to save starting a task.
     struct AfterTurn {
         /// The instance lost its quorum while the turn ran.
         var wasInterrupted = false
@@ -85,7 +85,7 @@ extension CallServer {
             guard let call, case .begin(.takeState, let snapshot) = effect else { return false }
             let isTaskFree = after.nextCall == nil && after.snapshot == nil && !Task.isCancelled
             guard isTaskFree else { return false }
-            instance.state.withLock { $0.errands.taker = call }
+            instance.state.withLock { $0.errands.snapshotTaker = call }
             after.snapshot = snapshot
             return true
         }

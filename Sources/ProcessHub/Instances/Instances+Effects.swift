@@ -53,9 +53,9 @@ extension Instances: InstanceHost {
         case .begin(let work, let id):
             // Detached, so it inherits no deadline, call chain or priority. The instance keeps its time limit.
             let handle = TurnHandle()
-            instance.state.withLock { $0.errands.taker = handle }
+            instance.state.withLock { $0.errands.snapshotTaker = handle }
             handle.runs(Task.detached { await self.perform(work, id, for: instance) })
-        case .cancelTaking: instance.state.withLock { $0.errands.taker.take() }?.cancel()
+        case .cancelTaking: instance.state.withLock { $0.errands.snapshotTaker.take() }?.cancel()
         }
     }
 

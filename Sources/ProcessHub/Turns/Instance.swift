@@ -44,7 +44,7 @@ final class Instance: Sendable {
         fileprivate var effects: [InstanceEffect] = []
         var timer: TimerID?
         /// The task that takes its state.
-        var taker: (any TurnTask)?
+        var snapshotTaker: (any TurnTask)?
         var readers: [UInt64: Promise<Result<HandedState, SealFault>>] = [:]
         /// Lets its own code go on that awaits its stop.
         var ownStops: [@Sendable () -> Void] = []
@@ -133,7 +133,7 @@ final class Instance: Sendable {
                 state.isPerforming = !state.box.isEmpty && !state.box[0].effects.isEmpty
                 if state.isPerforming { return exchange(&state.box[0].effects, with: []) }
                 if !state.box.isEmpty, state.life.phase == .ended {
-                    (ended, state.box[0].taker) = (state.box[0].ended.take(), nil)
+                    (ended, state.box[0].snapshotTaker) = (state.box[0].ended.take(), nil)
                 }
                 if !state.box.isEmpty, state.box[0].isEmpty { state.box = [] }
                 return nil
