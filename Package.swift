@@ -376,7 +376,8 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             exclude: [
-                "Formats/Written-3a0ba655", "Formats/Written-611ed88a", "Formats/Written-1.2.0", "Records/Format2",
+                "Formats/Written-3a0ba655", "Formats/Written-611ed88a", "Formats/Written-1.2.0",
+                "Formats/Written-1.3.0", "Records/Format2",
             ], packageAccess: false),
     ]
 )

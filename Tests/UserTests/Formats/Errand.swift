@@ -4,7 +4,7 @@ import Distributed
 import Foundation
 import ProcessHub
 
-/// The entity in the kept stores of format 4. They name its methods and hold its state, so neither may change.
+/// The entity in the kept stores since format 4. They name its methods and hold its state, so neither may change.
 distributed actor Errand: Entity {
     struct State: Codable, Equatable {
         var owner = ""

@@ -3,7 +3,7 @@
 import Distributed
 import ProcessHub
 
-/// The entity in the kept stores of formats 3 and 4. They name its methods and hold its state, so neither may change.
+/// The entity in the kept stores since format 3. They name its methods and hold its state, so neither may change.
 distributed actor Passbook: Entity {
     static var kind: ProcessKind { "passbook" }
     static var keyRetention: KeyRetention { KeyRetention(time: Chronicle.century, count: 100, digests: 1_000) }
