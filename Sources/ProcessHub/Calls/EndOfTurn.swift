@@ -39,10 +39,11 @@ extension CallServer {
         let record = instance.info.record
         let recordEnd = record?.turnEnds()
 
-        // 2. Let the gate count the turn, cache its reply, and admit the next calls.
+        // 2. Let the gate count the turn, cache its reply, and admit the next calls. A turn that has changed the record
+        //    counts as a change, even if its method only reads.
+        let method = recordEnd?.isChanged == true ? nil : scope.method
         let finished = instance.finish(
-            scope, hasChangedRecord: recordEnd?.isChanged == true, isAwaited: isAwaited, remote?.call,
-            remote?.answer.stored)
+            scope.id, method: method, isAwaited: isAwaited, call: remote?.call, reply: remote?.answer.stored)
 
         // 3. Have the changes copied. The record waits for the copies ahead of the reply, so that readers get the
         //    turn's events no later than the caller gets its result.

@@ -51,13 +51,10 @@ extension Instance {
         return (admission, epoch)
     }
 
-    /// - Parameter hasChangedRecord: if so, the turn counts as a change even if its method only reads.
+    /// - Parameter method: tells whether the turn has only read. Without one, it counts as a change.
     @inline(__always)
-    func finish(_ scope: TurnScope, hasChangedRecord: Bool, isAwaited: Bool, _ call: WireCall?, _ reply: StoredReply?)
-        -> Finished
+    func finish(_ turn: TurnID, method: MethodPlan?, isAwaited: Bool, call: WireCall?, reply: StoredReply?) -> Finished
     {
-        let turn = scope.id
-        let method = hasChangedRecord ? nil : scope.method
         let needsSnapshot = isAwaited && copies?.needsSnapshot(after: method) == true && !kind.isConcurrent
         return state.withLock { state in
             if !state.turns.isEmpty { state.turns[turn] = nil }
