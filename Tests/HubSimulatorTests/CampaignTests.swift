@@ -82,7 +82,9 @@ struct CampaignTests {
         }
     }
 
-    @Test("of two nodes with the same name, one runs after 8 s and the other has exited by itself (S14)")
+    @Test(
+        "of two nodes with the same name, one runs after 8 s and the other has exited by itself (S14)", .needs(.fullRun)
+    )
     func twins() async {
         var judged: UInt64 = 0
         let seeds = Thorough.extent(1...300, otherwise: 1...12) as ClosedRange<UInt64>
@@ -100,7 +102,7 @@ struct CampaignTests {
         #expect(judged * 3 >= seeds.count * 2, "most conditions are mild enough to be judged within the time of a twin")
     }
 
-    @Test("a trace depends on its seed and not on its observers")
+    @Test("a trace depends on its seed and not on its observers", .needs(.fullRun))
     func listening() {
         let plan = PlanMaker.plan(seed: 5, nodes: 3, duration: .seconds(3))
         var lines: [[String]] = [[], []]

@@ -127,7 +127,7 @@ struct SwitchboardTests {
         #expect(a.switchboard.connections.isEmpty && b.switchboard.connections.isEmpty)
     }
 
-    @Test("nodes that dial each other at once keep one connection and lose no frame")
+    @Test("nodes that dial each other at once keep one connection and lose no frame", .needs(.fullRun))
     func simultaneousDials() async throws {
         for round in 0..<Strict.limit(1_000, otherwise: 200) {
             let a = try await TestNode.start("a")

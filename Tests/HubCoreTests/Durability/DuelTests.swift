@@ -18,7 +18,9 @@ struct DuelTests {
         #expect(updates > seeds)
     }
 
-    @Test("without any one clause of the rule, a random seed loses an update", arguments: Duel.Bug.allCases)
+    @Test(
+        "without any one clause of the rule, a random seed loses an update", .needs(.fullRun),
+        arguments: Duel.Bug.allCases)
     func clause(bug: Duel.Bug) async {
         // The first seeds that showed them; a change elsewhere may move those.
         let first: UInt64 = [.nothingIsPromised: 46, .silenceIsConsent: 16, .unchangedIsNotConfirmed: 330][bug] ?? 0

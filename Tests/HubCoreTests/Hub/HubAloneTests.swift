@@ -216,7 +216,8 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("thousands of children in one batch, then in two at once: bounded work between continuations")
+    @Test(
+        "thousands of children in one batch, then in two at once: bounded work between continuations", .needs(.fullRun))
     func large() {
         let count = Thorough.extent(10_000, otherwise: 1_500)
         for batches in [1, 2] {
@@ -252,7 +253,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("twice as many children take twice the work, and not more")
+    @Test("twice as many children take twice the work, and not more", .needs(.fullRun))
     func proportional() {
         let work = [1_000, 2_000].map { count -> UInt64 in
             let cluster = cluster()

@@ -322,7 +322,7 @@ struct HubClusterTests {
         return epochs
     }
 
-    @Test("a joiner gets its share: each child moves at most once, none is lost, none runs twice")
+    @Test("a joiner gets its share: each child moves at most once, none is lost, none runs twice", .needs(.fullRun))
     func join() {
         let cluster = cluster(2)
         let all = children(300)
@@ -484,7 +484,7 @@ struct HubClusterTests {
         #expect(cluster["a"].instances.isEmpty)
     }
 
-    @Test("a child started on both sides of a partition runs once after healing, under a new epoch")
+    @Test("a child started on both sides of a partition runs once after healing, under a new epoch", .needs(.fullRun))
     func split() {
         let cluster = cluster(4)
         cluster.weather.delay = 100_000...5_000_000
@@ -683,7 +683,7 @@ struct HubClusterTests {
     }
 
     @Test(
-        "a slow authority that sometimes refuses delays everything and loses nothing",
+        "a slow authority that sometimes refuses delays everything and loses nothing", .needs(.fullRun),
         arguments: 1...4 as ClosedRange<UInt64>)
     func slowAuthority(seed: UInt64) {
         var settings = HubSettings()
@@ -718,7 +718,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("thousands of children on three nodes: bounded work between continuations")
+    @Test("thousands of children on three nodes: bounded work between continuations", .needs(.fullRun))
     func large() {
         let cluster = cluster(3)
         let all = children(Thorough.extent(10_000, otherwise: 1_500))
@@ -736,7 +736,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a newcomer that compares with four at once: bounded work between continuations")
+    @Test("a newcomer that compares with four at once: bounded work between continuations", .needs(.fullRun))
     func comparesWithMany() {
         let cluster = cluster(4)
         let all = children(Thorough.extent(3_000, otherwise: 1_500))

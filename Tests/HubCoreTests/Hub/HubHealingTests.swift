@@ -64,10 +64,12 @@ struct RaggedHealing {
 
 @Suite("Healing of hubs", .computing)
 struct HubHealingTests {
-    /// `PHUB_HEALING_SEEDS=300 swift test --filter HubHealingTests` runs more.
+    /// `PHUB_FULL=1 PHUB_HEALING_SEEDS=300 swift test --filter HubHealingTests` runs more.
     static let seeds = ProcessInfo.processInfo.environment["PHUB_HEALING_SEEDS"].flatMap(UInt64.init) ?? 4
 
-    @Test("both states are merged exactly once, in whatever order the members meet", arguments: 1...seeds)
+    @Test(
+        "both states are merged exactly once, in whatever order the members meet", .needs(.fullRun),
+        arguments: 1...seeds)
     func merges(seed: UInt64) {
         let healing = RaggedHealing(seed: seed)
         #expect(healing.wrong.isEmpty)

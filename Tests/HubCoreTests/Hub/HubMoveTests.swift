@@ -46,7 +46,7 @@ struct HubMoveTests {
     /// So many milliseconds, or steps, into a move something happens.
     private static let moments = Thorough.extent(Array(0...12), otherwise: [0, 4, 8, 11])
 
-    @Test("moves beyond the target's concurrency limit wait for a slot, and all finish quickly")
+    @Test("moves beyond the target's concurrency limit wait for a slot, and all finish quickly", .needs(.fullRun))
     func manyByHand() {
         let cluster = cluster(4)
         let all = carts(210)
@@ -64,7 +64,9 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a joiner gets its share, and every answered call is in the state (S3)", arguments: ["cart", "heavy"])
+    @Test(
+        "a joiner gets its share, and every answered call is in the state (S3)", .needs(.fullRun),
+        arguments: ["cart", "heavy"])
     func join(kind: String) {
         let cluster = cluster(2)
         let all = carts(60, kind: ProcessKind(kind))
@@ -104,7 +106,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that leaves gives everything away with its state (S3)")
+    @Test("a node that leaves gives everything away with its state (S3)", .needs(.fullRun))
     func leave() {
         let cluster = cluster(3)
         let all = carts(80)
@@ -199,7 +201,7 @@ struct HubMoveTests {
     }
 
     @Test(
-        "amid loss, repetition and delay nothing is lost or runs twice",
+        "amid loss, repetition and delay nothing is lost or runs twice", .needs(.fullRun),
         arguments: Thorough.extent(1...10, otherwise: 1...2) as ClosedRange<UInt64>)
     func weather(seed: UInt64) {
         let cluster = cluster(3, seed: seed)
@@ -460,7 +462,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that is stopped while it moves is gone everywhere (S9)", arguments: Self.moments)
+    @Test("a child that is stopped while it moves is gone everywhere (S9)", .needs(.fullRun), arguments: Self.moments)
     func stopped(after milliseconds: Int) {
         let cluster = cluster(2)
         let all = carts(60)

@@ -63,7 +63,9 @@ struct HubPartitionTests {
         }
     }
 
-    @Test("each conflict is reported once, whichever side learns of it first", arguments: 1...6 as ClosedRange<Int64>)
+    @Test(
+        "each conflict is reported once, whichever side learns of it first", .needs(.fullRun),
+        arguments: 1...6 as ClosedRange<Int64>)
     func conflictsReported(delay: Int64) {
         let cluster = cluster(["a", "b", "c"], .divergence)
         split(cluster, [["a", "b"], ["c"]])

@@ -18,7 +18,7 @@ struct OutageTests {
         return (cluster, children)
     }
 
-    @Test("children restart within seconds after an outage ends, however long their backoff was")
+    @Test("children restart within seconds after an outage ends, however long their backoff was", .needs(.fullRun))
     func recovery() {
         let (cluster, children) = outage(60)
         #expect(cluster.live.allSatisfy { $0.running.isEmpty })

@@ -107,7 +107,7 @@ struct StopMachineTests {
         #expect(cluster.areGone([cart.id]) && cluster.faults.isEmpty)
     }
 
-    @Test("many sleepers are stopped in turns, which leave their heirs room to start")
+    @Test("many sleepers are stopped in turns, which leave their heirs room to start", .needs(.fullRun))
     func sleepers() {
         var options = StopOptions()
         let ids = (0..<1_000).map { ChildID("c\($0)") }

@@ -113,7 +113,7 @@ struct UnlistedTests {
     }
 
     @Test(
-        "when its owner changes, an idle one sleeps without being listed, and a busy one moves",
+        "when its owner changes, an idle one sleeps without being listed, and a busy one moves", .needs(.fullRun),
         arguments: [false, true])
     func dozing(joins: Bool) {
         let cluster = cluster(joins ? ["a", "b"] : ["a", "b", "c"])
@@ -244,7 +244,8 @@ struct UnlistedTests {
     }
 
     @Test(
-        "in every order of three views and two wakes, whole hubs make one instance", arguments: [true, false],
+        "in every order of three views and two wakes, whole hubs make one instance", .needs(.fullRun),
+        arguments: [true, false],
         [100, 5_000])
     func orders(joins: Bool, microseconds: Int) async {
         let all: [NodeName] = ["a", "b", "c"]

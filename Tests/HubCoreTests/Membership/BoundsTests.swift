@@ -46,7 +46,7 @@ import Testing
         #expect(stage.record("a")?.isSuspected == false)
     }
 
-    @Test("a peer that names thousands of nodes fills a table of bounded size (S16)")
+    @Test("a peer that names thousands of nodes fills a table of bounded size (S16)", .needs(.fullRun))
     func manyNames() {
         var stage = Stage(peers: ["a"])
         for index in 0..<3_000 {
@@ -138,7 +138,9 @@ import Testing
         #expect(Set(names).count == 302 && !names.contains("a") && !names.contains("b") && names.contains("m"))
     }
 
-    @Test("the longest table of a thousand nodes has as many parts as a joiner takes, and each fits a frame")
+    @Test(
+        "the longest table of a thousand nodes has as many parts as a joiner takes, and each fits a frame",
+        .needs(.fullRun))
     func longestTable() {
         var stage = Stage(peers: ["a"])
         var labels: [String: String] = [:]

@@ -9,6 +9,7 @@ import Testing
 @Suite(.serialized, .computing) struct MembershipChaosTests {
     @Test(
         "after any faults all nodes agree again (L1), no dead incarnation returns and versions grow (S15)",
+        .needs(.fullRun),
         arguments: Thorough.extent(0..<400, otherwise: 0..<12) as Range<UInt64>)
     func chaos(seed: UInt64) async {
         await Task.yield()

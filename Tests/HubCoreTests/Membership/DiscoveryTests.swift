@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import TestSupport
 import Testing
 
 @testable import HubCore
@@ -35,7 +36,8 @@ import Testing
         #expect(stage.membership.seeds.map(\.address) == [pod, new])
     }
 
-    @Test("the address table always has room for the newest addresses and keeps those of members (S16)")
+    @Test(
+        "the address table always has room for the newest addresses and keeps those of members (S16)", .needs(.fullRun))
     func muchChurn() {
         let given = Town.address("s")
         var stage = Stage(seeds: [given])

@@ -6,7 +6,7 @@ import Testing
 @testable import HubCore
 
 @Suite(.computing) struct MembershipJoinTests {
-    @Test("nodes that know a seed agree on one view within 2 s", arguments: [2, 3, 5, 9, 25])
+    @Test("nodes that know a seed agree on one view within 2 s", .needs(.fullRun), arguments: [2, 3, 5, 9, 25])
     func join(count: Int) {
         var town = Town()
         let names = (0..<count).map { NodeName("n\($0)") }

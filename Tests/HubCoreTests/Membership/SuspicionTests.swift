@@ -30,7 +30,7 @@ import Testing
     }
 
     @Test(
-        "one node at a twentieth of its speed gets no node declared dead, at 1 % loss",
+        "one node at a twentieth of its speed gets no node declared dead, at 1 % loss", .needs(.fullRun),
         arguments: Thorough.extent([3, 5, 12], otherwise: [3, 5]), [300, 700])
     func slow(count: Int, delay: Int) {
         var town = Town(seed: UInt64(count + delay))
@@ -138,7 +138,7 @@ import Testing
     }
 
     @Test(
-        "traffic does not grow with the number of members",
+        "traffic does not grow with the number of members", .needs(.fullRun),
         arguments: Thorough.extent([6, 12, 40], otherwise: [6, 30]))
     func traffic(count: Int) {
         var town = Town(seed: 3)

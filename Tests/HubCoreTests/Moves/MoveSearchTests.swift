@@ -7,7 +7,9 @@ internal import Testing
 /// The shipped halves of a move with the shipped gate, in every order of messages, crashes, aborts and second attempts.
 @Suite("Search of moves", .serialized, .computing)
 struct MoveSearchTests {
-    @Test("no order of events loses or repeats an increment, or leaves other than one instance (S1, S6, S7)")
+    @Test(
+        "no order of events loses or repeats an increment, or leaves other than one instance (S1, S6, S7)",
+        .needs(.fullRun))
     func holds() async {
         // The first two are searched to their end.
         let scopes = MoveWorld.Scope.all.prefix(Thorough.extent(MoveWorld.Scope.all.count, otherwise: 2))

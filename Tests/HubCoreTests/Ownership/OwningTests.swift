@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import TestSupport
 import Testing
 
 @Suite("Owning")
@@ -45,7 +46,9 @@ struct OwningTests {
         #expect(before.allSatisfy { cluster["a"].instances[$0] == .running })
     }
 
-    @Test("a move by a former owner ends if a node that its source does not see has taken over", arguments: 1...6)
+    @Test(
+        "a move by a former owner ends if a node that its source does not see has taken over", .needs(.fullRun),
+        arguments: 1...6)
     func givenByFormerOwner(seed: UInt64) throws {
         let cluster = HubCluster(seed: seed)
         cluster.settings.authority = .asked

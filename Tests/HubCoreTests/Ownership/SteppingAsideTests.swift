@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import TestSupport
 import Testing
 
 @Suite("A node that cannot save")
@@ -34,7 +35,9 @@ struct SteppingAsideTests {
         return Dictionary(uniqueKeysWithValues: all.filter { !$0.1.isEmpty })
     }
 
-    @Test("it hands its processes over, and returns after ten good seconds", arguments: AuthorityKind.allCases)
+    @Test(
+        "it hands its processes over, and returns after ten good seconds", .needs(.fullRun),
+        arguments: AuthorityKind.allCases)
     func stepsAside(authority: AuthorityKind) throws {
         let cluster = cluster(authority: authority)
         let own = cluster["b"].running

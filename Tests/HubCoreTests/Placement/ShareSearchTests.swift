@@ -148,7 +148,7 @@ struct ShareSearchTests {
     private static let disagreement = ["AB", "AB aB", "-"]
 
     @Test(
-        "an entity never wakes twice, and can wake in the end",
+        "an entity never wakes twice, and can wake in the end", .needs(.fullRun),
         arguments: [
             (join, [2, 0, 1]), (["- AB", "B AB", "-"], [0, 1, 2]), (twoJoins, [2, 1, 0]), (disagreement, [0, 1, 2]),
             (["AB Ab", "AB", "-"], [1, 0, 2]), (["AB aB AB", "AB aB AB", "-"], [0, 1, 2]),

@@ -23,7 +23,7 @@ struct RegistryConvergenceTests {
     }
 
     @Test(
-        "nodes converge despite lost, duplicated, delayed and reordered messages",
+        "nodes converge despite lost, duplicated, delayed and reordered messages", .needs(.fullRun),
         arguments: Thorough.extent(0..<600, otherwise: 0..<12))
     func faults(seed: Int) async {
         await Task.yield()

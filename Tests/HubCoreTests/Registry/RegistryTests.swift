@@ -143,7 +143,7 @@ struct RegistryTests {
         #expect(world.nodes[1].child(of: slot) == nil && world.tagged("t", on: 1).isEmpty)
     }
 
-    @Test("a tag lookup finds its children at a cost proportional to the matches")
+    @Test("a tag lookup finds its children at a cost proportional to the matches", .needs(.fullRun))
     func tags() {
         var world = RegistryWorld(1)
         for number in 0..<20_000 {
@@ -243,7 +243,7 @@ struct RegistryTests {
         }
     }
 
-    @Test("tables that differ in one child exchange that one and its neighbours' keys")
+    @Test("tables that differ in one child exchange that one and its neighbours' keys", .needs(.fullRun))
     func oneDifference() {
         var world = exchanged(2)
         for number in 0..<5_000 { world.start(ChildID(rawValue: "c\(number)"), on: 0) }

@@ -9,7 +9,7 @@ struct CallSearchTests {
     /// How many states the searches visit together.
     static let states = Thorough.searchStates ?? Thorough.extent(1_000_000, otherwise: 20_000)
 
-    @Test("no order of events breaks a promise (S6, S7), and every call completes once faults stop")
+    @Test("no order of events breaks a promise (S6, S7), and every call completes once faults stop", .needs(.fullRun))
     func holds() async {
         let scopes = Thorough.extent(Scope.all + Scope.wide, otherwise: Scope.all)
         let share = Self.states / scopes.count

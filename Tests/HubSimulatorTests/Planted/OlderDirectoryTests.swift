@@ -15,7 +15,9 @@ struct OlderDirectoryTests {
         }
     }
 
-    @Test("a node returns with an older directory while another is down, and only its write count saves the updates")
+    @Test(
+        "a node returns with an older directory while another is down, and only its write count saves the updates",
+        .needs(.fullRun))
     func otherHolderIsDown() {
         // These seeds have directories.
         let isLostWithout = stride(from: 3 as UInt64, through: 30, by: 3).contains { seed in

@@ -51,7 +51,7 @@ private final class Planter: Meddler {
 @Suite("PlantedErasureBug", .serialized, .computing)
 struct PlantedErasureBugTests {
     @Test(
-        "each planted bug of erasing and restoring fails its scenario",
+        "each planted bug of erasing and restoring fails its scenario", .needs(.fullRun),
         arguments: [(.answersReturn, .erased), (.awaitsLocalTombstone, .unserved), (.repeatsSends, .twice)]
             as [(PlantedErasureBug, Violation.Rule)])
     func found(bug: PlantedErasureBug, rule: Violation.Rule) throws {

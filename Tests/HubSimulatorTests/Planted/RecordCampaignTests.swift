@@ -51,7 +51,7 @@ struct RecordCampaignTests {
         }
     }
 
-    @Test("a rush is refused in part, loses nothing, and leaves every call answered afterwards")
+    @Test("a rush is refused in part, loses nothing, and leaves every call answered afterwards", .needs(.fullRun))
     func rush() throws {
         let plan = try Scenario.plan(
             of: "seed 2\nnodes 3\nconditions recommended\nseconds 10\nat 3s: rush all for 6s\n")

@@ -167,7 +167,9 @@ struct CallChainTests {
         }
     }
 
-    @Test("a moving process runs the call-backs of its last call", arguments: ["a", "b"] as [NodeName], 0..<3)
+    @Test(
+        "a moving process runs the call-backs of its last call", .needs(.fullRun), arguments: ["a", "b"] as [NodeName],
+        0..<3)
     func duringMove(node: NodeName, manner: Int) async throws {
         let strategies: [any MigrationStrategy] = [
             HotSwap.hotSwap(retention: patience), HotSwap.hotSwap(handover: false), ColdSwap.coldSwap,

@@ -131,7 +131,7 @@ struct CallPauseTests {
         }
     }
 
-    @Test("S16: calls beyond the hold limit are refused as not executed")
+    @Test("S16: calls beyond the hold limit are refused as not executed", .needs(.fullRun))
     func bounded() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }

@@ -34,7 +34,9 @@ struct EndingCallTests {
         try await Cluster.run(count, configure: { $0.processes = [Player.self] }, body: body)
     }
 
-    @Test("after an on-demand process has stopped itself, the next call makes a new one", arguments: [1, 2])
+    @Test(
+        "after an on-demand process has stopped itself, the next call makes a new one", .needs(.fullRun),
+        arguments: [1, 2])
     func stopOnDemand(nodes: Int) async throws {
         try await run(nodes) { cluster in
             try await withThrowingDiscardingTaskGroup { group in

@@ -170,7 +170,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("a full mailbox refuses new calls and executes the queued ones")
+    @Test("a full mailbox refuses new calls and executes the queued ones", .needs(.fullRun))
     func overload() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())

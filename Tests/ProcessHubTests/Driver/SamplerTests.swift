@@ -19,7 +19,7 @@ struct SamplerTests {
         }
     }
 
-    @Test("the graphs outlast all nodes that have measured them", arguments: [false, true])
+    @Test("the graphs outlast all nodes that have measured them", .needs(.fullRun), arguments: [false, true])
     func replaced(atOnce: Bool) async throws {
         // A node that leaves gives up on a member that is slow to answer, as on a busy machine.
         try await eventually { try await samplesOutlastNodes(leavingAtOnce: atOnce) }

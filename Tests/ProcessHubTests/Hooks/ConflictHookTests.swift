@@ -6,7 +6,9 @@ import Testing
 
 @Suite("The conflict hook", .live)
 struct ConflictHookTests {
-    @Test("nodes that ran the same children apart report a conflict for each", arguments: [2, 3], [false, true])
+    @Test(
+        "nodes that ran the same children apart report a conflict for each", .needs(.fullRun), arguments: [2, 3],
+        [false, true])
     func everyConflict(count: Int, handsOver: Bool) async throws {
         let journal = Journal()
         let hubs = try (["a", "b", "c"] as [NodeName]).map { name in

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import TestSupport
 import Testing
 
 @testable import ProcessHub
@@ -26,7 +27,7 @@ struct ReadTableTests {
         #expect(table[id(one)]?.kind == "k" && table[id(other)]?.kind == "l" && table.listings(of: "h").count == 2)
     }
 
-    @Test("a child is found on whatever node, however many came and went")
+    @Test("a child is found on whatever node, however many came and went", .needs(.fullRun))
     func nodes() {
         let table = ReadTable()
         table.publish(desired(at: route("stays", 1)), of: id("other"))

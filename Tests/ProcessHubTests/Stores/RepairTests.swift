@@ -50,7 +50,7 @@ struct RepairTests {
     }
 
     @Test(
-        "an edit outlasts a crash, and neither it nor its undoing touches timers, keys or sends",
+        "an edit outlasts a crash, and neither it nor its undoing touches timers, keys or sends", .needs(.fullRun),
         arguments: [TestStore.shared, .perNode])
     func edits(store: TestStore) async throws {
         try await run(on: store) { cluster in
@@ -117,7 +117,7 @@ struct RepairTests {
     }
 
     @Test(
-        "a restore sets aside what it changes or removes, and that comes back with its keys",
+        "a restore sets aside what it changes or removes, and that comes back with its keys", .needs(.fullRun),
         arguments: [TestStore.shared, .perNode])
     func restores(store: TestStore) async throws {
         let file = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path

@@ -230,6 +230,7 @@ extension RestoreTests {
 
     @Test(
         "an unreadable state is named by a backup that keeps the rest, and only an overwrite or a stop replaces it",
+        .needs(.fullRun),
         arguments: FullRun.cases(Damage.allCases), [true, false])
     func unreadable(damage: Damage, isShared: Bool) async throws {
         let disks = (0..<(isShared ? 1 : 2)).map { _ in Disk(isShared: isShared) }

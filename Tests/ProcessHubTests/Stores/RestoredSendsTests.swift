@@ -290,7 +290,7 @@ extension RestoredSendsTests {
     }
 
     @Test(
-        "a send becomes a dead letter unless its receiver is restored too, and the restore counts it",
+        "a send becomes a dead letter unless its receiver is restored too, and the restore counts it", .needs(.fullRun),
         arguments: [
             (RestoreOptions(existing: .overwrite, only: "z"), ["a", "a", "new"]),
             (RestoreOptions(existing: .keep), ["a", "a", "new"]),

@@ -100,7 +100,7 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a successor finishes a stop whose node has crashed")
+    @Test("a successor finishes a stop whose node has crashed", .needs(.fullRun))
     func successor() async throws {
         let store = HangingStore()
         store.only.withLock { $0 = { $0.key.child == ChildID("payer").heir } }
@@ -124,7 +124,7 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a side without quorum refuses a stop, because it could not save it")
+    @Test("a side without quorum refuses a stop, because it could not save it", .needs(.fullRun))
     func withoutQuorum() async throws {
         try await withTestCluster(nodes: 4, store: .perNode) {
             ($0.processes, $0.partition) = ([Trader.self], .majority)
@@ -140,7 +140,7 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a store that reads but does not write makes a stop wait, and drops nothing")
+    @Test("a store that reads but does not write makes a stop wait, and drops nothing", .needs(.fullRun))
     func unwritable() async throws {
         let store = HangingStore()
         store.only.withLock { $0 = { $0.key.child == "payer" } }
@@ -158,7 +158,7 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a process that hangs is stopped from its saved state")
+    @Test("a process that hangs is stopped from its saved state", .needs(.fullRun))
     func hung() async throws {
         try await withShop { cluster in
             var child = Child(Trader.self, id: "payer")
@@ -173,7 +173,7 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a state that no longer decodes still gives its sends to the heir")
+    @Test("a state that no longer decodes still gives its sends to the heir", .needs(.fullRun))
     func undecodable() async throws {
         try await withShop { cluster in
             let payer = try await cluster.hub.start(Trader.self, id: "payer")
@@ -204,7 +204,7 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a process is no longer declared")
+    @Test("a process is no longer declared", .needs(.fullRun))
     func undeclared() async throws {
         try await withShop(declares: true) { cluster in
             try await trader("payer", cluster).pay()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import TestSupport
 import Testing
 
 @testable import ProcessHub
@@ -119,7 +120,7 @@ struct MangledNameTests {
         #expect(found == names)
     }
 
-    @Test("a cut or altered name is read as far as it goes and never traps")
+    @Test("a cut or altered name is read as far as it goes and never traps", .needs(.fullRun))
     func altered() {
         for function in DistributedFunction.all ?? [] {
             let bytes = Array(function.identifier.utf8)

@@ -270,6 +270,7 @@ struct LikeJSONTests {
 
     @Test(
         "containers that share keys can be opened, replaced and written in any order, as with JSONEncoder",
+        .needs(.fullRun),
         arguments: 0..<20)
     func anyOrder(_ block: UInt64) throws {
         for seed in block * 20..<block * 20 + 20 { try expectSameTree(Repeating(seed: seed), "seed \(seed)") }

@@ -37,7 +37,7 @@ private final class Restores: Sendable {
 
 @Suite("Any instant of a shared store", .live)
 struct AnyInstantTests {
-    @Test("a store as it was after any write starts a valid cluster, also days later")
+    @Test("a store as it was after any write starts a valid cluster, also days later", .needs(.fullRun))
     func prefixes() async throws {
         let store = RecordingStore()
         let restores = Restores { $0.store = store }

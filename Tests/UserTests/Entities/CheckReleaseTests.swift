@@ -86,7 +86,7 @@ private struct Sealed: HubStore {
 
 @Suite("The check of a release", .live)
 struct CheckReleaseTests {
-    @Test("it counts what a release would refuse, and a release that passes reads all of it")
+    @Test("it counts what a release would refuse, and a release that passes reads all of it", .needs(.fullRun))
     func check() async throws {
         let store = MemoryStore()
         try await withTestCluster(nodes: 1) {

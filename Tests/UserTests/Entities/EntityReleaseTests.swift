@@ -79,7 +79,9 @@ private distributed actor Trolley: Entity {
 
 @Suite("Entities in a new release", .live)
 struct EntityReleaseTests {
-    @Test("a property is added, outlasts a rollback, and is renamed only by a migration; a longer expiry applies")
+    @Test(
+        "a property is added, outlasts a rollback, and is renamed only by a migration; a longer expiry applies",
+        .needs(.fullRun))
     func releases() async throws {
         try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [First.self] }) { cluster in
             func deploy<E: Entity>(_ type: E.Type) async throws -> E {

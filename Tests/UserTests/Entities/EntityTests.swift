@@ -78,7 +78,7 @@ struct EntityTests {
         }
     }
 
-    @Test("a key's answer and the counts of failures outlast a call that throws")
+    @Test("a key's answer and the counts of failures outlast a call that throws", .needs(.fullRun))
     func failuresStay() async throws {
         try await Keeping.sharedStore.run([Jar.self]) { cluster in
             let (jar, other) = (cluster.jar("a"), cluster.jar("b"))

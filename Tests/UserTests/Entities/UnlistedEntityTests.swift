@@ -52,7 +52,8 @@ struct UnlistedEntityTests {
     }
 
     @Test(
-        "a stop reaches a reader elsewhere, and lists neither it nor its heir", arguments: ["own", "awake", "asleep"])
+        "a stop reaches a reader elsewhere, and lists neither it nor its heir", .needs(.fullRun),
+        arguments: ["own", "awake", "asleep"])
     func stop(how: String) async throws {
         let log = Logbook()
         try await withTestCluster(nodes: 3, store: .shared) {
@@ -74,7 +75,9 @@ struct UnlistedEntityTests {
         }
     }
 
-    @Test("an idle one sleeps when its owner changes, and keeps its state and its reader", arguments: [true, false])
+    @Test(
+        "an idle one sleeps when its owner changes, and keeps its state and its reader", .needs(.fullRun),
+        arguments: [true, false])
     func newOwner(joins: Bool) async throws {
         let log = Logbook()
         try await withTestCluster(nodes: 2, store: .shared) {
@@ -106,7 +109,7 @@ struct UnlistedEntityTests {
         }
     }
 
-    @Test("its timer fires after a crash, and its tags outlast a sleep")
+    @Test("its timer fires after a crash, and its tags outlast a sleep", .needs(.fullRun))
     func crash() async throws {
         try await run { cluster in
             try await cluster.jar("a").perform([.timer("t", [.send(cluster.jar("b"), [.add(5)])])])

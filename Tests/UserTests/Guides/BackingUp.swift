@@ -108,7 +108,9 @@ final class BackupTests: Sendable {
         }
     }
 
-    @Test("a backup restores into directories, survives their restart and the loss of one, and backs up again")
+    @Test(
+        "a backup restores into directories, survives their restart and the loss of one, and backs up again",
+        .needs(.fullRun))
     func intoDirectories() async throws {
         try await backUp()
         try await withTestCluster(store: .perNode, configure: Self.kinds) { cluster in
@@ -122,7 +124,7 @@ final class BackupTests: Sendable {
     }
 
     @Test(
-        "a restore overwrites only when told, and can take one id alone",
+        "a restore overwrites only when told, and can take one id alone", .needs(.fullRun),
         arguments: FullRun.cases([TestStore.shared, .perNode]))
     func existing(store: TestStore) async throws {
         try await withTestCluster(store: store, configure: Self.kinds) { cluster in

@@ -57,7 +57,7 @@ struct KeepingAnAuditTrailTests {
     // Doc: end
 
     @Test(
-        "each change has one entry, despite a crash in between",
+        "each change has one entry, despite a crash in between", .needs(.fullRun),
         arguments: [CrashStep.before(save: 1, of: "Player:ada"), .after(save: 1, of: "Player:ada")])
     func trail(step: CrashStep) async throws {
         try await withCrashAtEverySave(only: step, logger: GuideCluster.logger) {

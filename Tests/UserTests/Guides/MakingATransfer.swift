@@ -35,7 +35,7 @@ struct MakingATransferTests {
         // Doc: end
     }
 
-    @Test("a repeated transfer moves the money once, wherever a crash falls")
+    @Test("a repeated transfer moves the money once, wherever a crash falls", .needs(.fullRun))
     func crashes() async throws {
         let steps = try await withCrashAtEverySave(logger: GuideCluster.logger) {
             try await withTestCluster(nodes: 2, store: .shared, options: .init(callDeadline: .seconds(120))) {

@@ -84,7 +84,7 @@ struct ReservingANameTests {
         }
     }
 
-    @Test("a rename takes the new name and frees the old one, wherever a crash falls")
+    @Test("a rename takes the new name and frees the old one, wherever a crash falls", .needs(.fullRun))
     func crashes() async throws {
         try await withCrashAtEverySave(logger: GuideCluster.logger) {
             try await withUsers { cluster in

@@ -47,7 +47,7 @@ struct RunningACanaryTests {
         distributed func entries() -> [Int] { state }
     }
 
-    @Test("no call fails beside a canary, after it is taken back, or once its release is deployed")
+    @Test("no call fails beside a canary, after it is taken back, or once its release is deployed", .needs(.fullRun))
     func canary() async throws {
         try await withTestCluster(nodes: 1, store: .shared) { hub, node in
             hub.processes = node == "a" ? [FirstWallet.self] : [Wallet.self]

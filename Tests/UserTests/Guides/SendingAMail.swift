@@ -78,7 +78,7 @@ struct SendingAMailTests {
         }
     }
 
-    @Test("an order that is placed twice sends one mail, wherever a crash falls")
+    @Test("an order that is placed twice sends one mail, wherever a crash falls", .needs(.fullRun))
     func crashes() async throws {
         try await withCrashAtEverySave(logger: GuideCluster.logger) {
             try await withShop { cluster, mailer in

@@ -112,7 +112,7 @@ struct TakingAPaymentTests {
         }
     }
 
-    @Test("two clicks charge once, wherever a crash falls")
+    @Test("two clicks charge once, wherever a crash falls", .needs(.fullRun))
     func crashes() async throws {
         try await withCrashAtEverySave(logger: GuideCluster.logger) { try await pay(with: "good", isCharged: true) }
     }

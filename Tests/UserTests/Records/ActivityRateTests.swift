@@ -58,7 +58,9 @@ struct ActivityRateTests {
         }
     }
 
-    @Test("the members keep one rate together, through sleep and a crash, and waiting uses up no attempt")
+    @Test(
+        "the members keep one rate together, through sleep and a crash, and waiting uses up no attempt",
+        .needs(.fullRun))
     func rate() async throws {
         try await run(nodes: 3) { cluster, _ in
             for key in 0..<8 { try await cluster.hub[Mailing.self, "\(key)"].post(1) }
@@ -85,7 +87,7 @@ struct ActivityRateTests {
         }
     }
 
-    @Test("the time that an attempt names holds through a move, a crash, sleep and a stop")
+    @Test("the time that an attempt names holds through a move, a crash, sleep and a stop", .needs(.fullRun))
     func retryLater() async throws {
         try await run(nodes: 2) { cluster, mailing in
             let child = mailing.id.child

@@ -152,7 +152,9 @@ struct ActivityTests {
         }
     }
 
-    @Test("a node keeps its limit, and wakes those that wait. One that is cancelled meanwhile never begins")
+    @Test(
+        "a node keeps its limit, and wakes those that wait. One that is cancelled meanwhile never begins",
+        .needs(.fullRun))
     func places() async throws {
         provider.set(isSlow: true)
         try await run { cluster, checkout in
@@ -211,7 +213,7 @@ struct ActivityTests {
         }
     }
 
-    @Test("the retry of a send's dead letter has the same call id, and a send's deadline has limits")
+    @Test("the retry of a send's dead letter has the same call id, and a send's deadline has limits", .needs(.fullRun))
     func callID() async throws {
         provider.set(isAway: true)
         try await run { cluster, checkout in

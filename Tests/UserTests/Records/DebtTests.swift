@@ -139,7 +139,9 @@ struct DebtTests {
         }
     }
 
-    @Test("sends outlive the rollback of their sender's start, through a power cut", arguments: Keeping.tried)
+    @Test(
+        "sends outlive the rollback of their sender's start, through a power cut", .needs(.fullRun),
+        arguments: Keeping.tried)
     func rollback(keeping: Keeping) async throws {
         let log = Logbook()
         try await keeping.run([Kiosk.self, Dud.self], log: log) { cluster in
@@ -235,7 +237,7 @@ struct DebtTests {
     }
 
     @Test(
-        "a replaced instance that hears of a stop makes no send that it could not save",
+        "a replaced instance that hears of a stop makes no send that it could not save", .needs(.fullRun),
         arguments: FullRun.cases([false, true]))
     func stoppedElsewhere(byItself: Bool) async throws {
         let log = Logbook()

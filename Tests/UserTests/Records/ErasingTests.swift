@@ -132,7 +132,9 @@ struct ErasingTests {
         }
     }
 
-    @Test("no record and no later backup has its data, and its keys run nothing", arguments: Life.allCases)
+    @Test(
+        "no record and no later backup has its data, and its keys run nothing", .needs(.fullRun),
+        arguments: Life.allCases)
     func everything(life: Life) async throws {
         try await run { cluster, store in
             let (hub, ada, bob) = (cluster.hub, cluster.hub[Tenant.self, "ada"], cluster.hub[Tenant.self, "bob"])

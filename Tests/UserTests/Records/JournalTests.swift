@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Journals", .live)
 struct JournalTests {
-    @Test("a journal survives moves and crashes, with few snapshots", arguments: Keeping.tried)
+    @Test("a journal survives moves and crashes, with few snapshots", .needs(.fullRun), arguments: Keeping.tried)
     func survives(keeping: Keeping) async throws {
         let log = Logbook()
         try await keeping.run([Scribe.self], log: log) { cluster in

@@ -88,7 +88,7 @@ struct RecordEdgeTests {
         }
     }
 
-    @Test("a journal is migrated once, and reading it publishes nothing again")
+    @Test("a journal is migrated once, and reading it publishes nothing again", .needs(.fullRun))
     func migration() async throws {
         try await Keeping.sharedStore.run([Scribe.self]) { cluster in
             try await cluster.hub.start(Scribe.self, id: "s").write("old")
@@ -123,7 +123,7 @@ struct RecordEdgeTests {
     }
 
     @Test(
-        "a process that stops itself takes no more calls, and all its sends arrive in order",
+        "a process that stops itself takes no more calls, and all its sends arrive in order", .needs(.fullRun),
         arguments: Keeping.tried, [false, true])
     func sendsBeforeStop(keeping: Keeping, crashes: Bool) async throws {
         let log = Logbook()
@@ -151,7 +151,7 @@ struct RecordEdgeTests {
     }
 
     // A replica would stop in its initializer too, and the cluster would wait for it to settle.
-    @Test("a stop in an initializer waits for its sends too", arguments: [false, true])
+    @Test("a stop in an initializer waits for its sends too", .needs(.fullRun), arguments: [false, true])
     func sendsOfInitializer(crashes: Bool) async throws {
         try await Keeping.sharedStore.run([Purse.self, Donor.self]) { cluster in
             try await cluster.hub.start(Donor.self, id: "one", [-1, 1, 2, 3])

@@ -42,7 +42,9 @@ private distributed actor Patron: Entity {
 
 @Suite("An instance that was replaced", .live)
 struct StaleInstanceTests {
-    @Test("with a shared store it is not merged, so its timers and sends do not come back", arguments: [false, true])
+    @Test(
+        "with a shared store it is not merged, so its timers and sends do not come back", .needs(.fullRun),
+        arguments: [false, true])
     func notMerged(pauses: Bool) async throws {
         try await withTestCluster(nodes: 3, store: .shared) {
             ($0.processes, $0.partition) = ([Patron.self, Till.self], .majority(initialSize: 3))

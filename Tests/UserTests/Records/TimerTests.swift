@@ -131,7 +131,7 @@ struct TimerTests {
         }
     }
 
-    @Test("a timer whose method a release lacks waits for one that has it")
+    @Test("a timer whose method a release lacks waits for one that has it", .needs(.fullRun))
     func missingMethod() async throws {
         try await Keeping.sharedStore.run([Alarm.self]) { cluster in
             try await cluster.hub.start(Alarm.self, id: "a").set("x", after: .seconds(60), says: "kept")

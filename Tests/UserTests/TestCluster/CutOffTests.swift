@@ -54,7 +54,9 @@ struct CutOffTests {
         }
     }
 
-    @Test("a replaced instance that stops itself erases nothing", arguments: [nil, Duration.seconds(600)])
+    @Test(
+        "a replaced instance that stops itself erases nothing", .needs(.fullRun),
+        arguments: [nil, Duration.seconds(600)])
     func ownStop(idle: Duration?) async throws {
         try await withReplacedInstance(idle: idle) { _, old in
             let total = try? await withCallDeadline(.seconds(2)) { try await old.close() }
@@ -83,7 +85,7 @@ struct CutOffTests {
         }
     }
 
-    @Test("a node that was cut off outlives the others, and has all that they had acknowledged")
+    @Test("a node that was cut off outlives the others, and has all that they had acknowledged", .needs(.fullRun))
     func survivor() async throws {
         try await withTestCluster(nodes: 4, store: .shared) {
             $0.processes = [CutOffTill.self]
@@ -136,7 +138,7 @@ struct CutOffTests {
         }
     }
 
-    @Test("a node that is cut off does not give up a temporary process of the others")
+    @Test("a node that is cut off does not give up a temporary process of the others", .needs(.fullRun))
     func temporary() async throws {
         try await withTestCluster(nodes: 3, store: .shared) {
             $0.processes = [CutOffTill.self]

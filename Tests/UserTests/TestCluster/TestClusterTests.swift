@@ -117,7 +117,7 @@ struct TestClusterTests {
     }
 
     @Test(
-        "only a store keeps processes through a restart of all nodes",
+        "only a store keeps processes through a restart of all nodes", .needs(.fullRun),
         arguments: [(TestStore.none, false), (.shared, true), (.perNode, false), (.perNode, true)])
     func restartAll(store: TestStore, crashing: Bool) async throws {
         try await withTestCluster(nodes: 2, store: store, configure: { $0.processes = [Notebook.self] }) { cluster in
