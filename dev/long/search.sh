@@ -10,7 +10,7 @@ root=$PWD
 package=.build/search
 mkdir -p "$package/Sources" "$package/Tests"
 ln -sfn "$root/Sources/HubCore" "$package/Sources/HubCore"
-for target in TestSupport HubCoreTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
+for target in TestTools TestSupport HubCoreTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
 {
     printf '// swift-tools-version: 6.2\nimport PackageDescription\n'
     sed -n '/^let settings/,/^]/p' Package.swift
@@ -18,7 +18,11 @@ for target in TestSupport HubCoreTests; do ln -sfn "$root/Tests/$target" "$packa
 let package = Package(
     name: "swift-process-hub",
     platforms: [.macOS(.v15)],
-    dependencies: [.package(url: "https://github.com/apple/swift-collections", from: "1.6.0")],
+    dependencies: [
+        .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
+        .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
+    ],
     targets: [
         .target(
             name: "HubCore",
@@ -27,7 +31,15 @@ let package = Package(
                 .product(name: "HeapModule", package: "swift-collections"),
             ],
             swiftSettings: settings),
-        .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: settings),
+        .target(
+            name: "TestTools",
+            dependencies: [
+                .product(name: "Subprocess", package: "swift-subprocess"),
+                .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
+            ],
+            path: "Tests/TestTools", swiftSettings: settings),
+        .target(
+            name: "TestSupport", dependencies: ["TestTools"], path: "Tests/TestSupport", swiftSettings: settings),
         .testTarget(name: "HubCoreTests", dependencies: ["HubCore", "TestSupport"], swiftSettings: settings),
     ]
 )
