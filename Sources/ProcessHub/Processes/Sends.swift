@@ -109,7 +109,7 @@ extension ProcessContext {
 }
 
 extension HookKey where Payload == FailedSend {
-    /// A process on this node has given up a send. After a crash, the same send may be reported again.
+    /// A process on this node has given up a send. A crash, a move or a stop may report the same send again.
     public static var sendFailed: Self { Self("sendFailed") }
 }
 

@@ -262,6 +262,30 @@ struct AgendaTests {
         #expect(agenda.takeDebts(at: 1)?.1.count == 1 && agenda.state.sendCount == 0)
     }
 
+    @Test("a send whose sender stops while the hook hears of it becomes one dead letter")
+    func reportDuringStop() throws {
+        func stepAfterSave(_ agenda: inout Agenda) throws -> Agenda.Step {
+            _ = agenda.next(at: .zero, wall: 1, isInTurn: false)
+            let commit = agenda.turnEnds(at: .zero).commit
+            agenda.ended(try #require(commit), isCopied: true, at: .zero)
+            return agenda.next(at: .zero, wall: 1, isInTurn: false)
+        }
+        var (sender, heir) = (writer(1).agenda, writer(2).agenda)
+        try sender.send(KeptCall("m()", []), to: Receiver("r", of: "h", kind: "k"), start: nil)
+        let send = try #require(try stepAfterSave(&sender).sends.first)
+        sender.delivered(send, .refused([], "no"), at: .zero, wall: 1)
+        let first = try #require(try stepAfterSave(&sender).abandoned.first)
+        sender.freeze(
+            for: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leavesKeys: false)
+        heir.inherit(sender.takeDebts(at: 1)?.1 ?? [], at: 1)
+        let repeated = try stepAfterSave(&heir).abandoned
+        let letters = sender.reported(first, at: 1) + repeated.flatMap { heir.reported($0, at: 1) }
+        #expect(letters.map(\.id) == [send.id])
+        withKnownIssue("the hook is told again; a stop cannot wait for it, because it may call the sender") {
+            #expect(repeated.isEmpty)
+        }
+    }
+
     @Test("dead letters are bounded, and the oldest go first")
     func bounded() {
         var box = DeadLetters()
