@@ -18,9 +18,9 @@ extension Hosting {
         // Another instance fell asleep. This one may have the newer state, so it saves; the store decides by epoch.
         case .stopped: order(place, hub.registry.isAsleep(slot) ? .superseded(nil) : .stopped, &hub)
         case .superseded(let route):
-            let isMet =
-                child.phase == .active && hub.registry.kind(of: slot).map(hub.settings.handovers.contains) ?? false
-            order(place, .superseded(route), leavesState: isMet, &hub)
+            let hasState = hub.registry.kind(of: slot).map(hub.settings.handovers.contains) ?? false
+            if hasState, child.phase != .active { hub.tellOfFence(of: child, to: route) }
+            order(place, .superseded(route), leavesState: hasState && child.phase == .active, &hub)
         }
     }
 
