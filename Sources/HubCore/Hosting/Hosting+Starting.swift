@@ -145,7 +145,7 @@ extension Hosting {
 
     // MARK: - Active
 
-    mutating func started(_ instance: InstanceID, _ hub: inout HubContext) {
+    mutating func started(_ instance: InstanceID, recovered: Activation?, _ hub: inout HubContext) {
         hub.budget -= 1
         starts.noteStarted(at: hub.now)
         if starts.joined.count > 2 * children.starting {
@@ -170,7 +170,8 @@ extension Hosting {
             children.change(place) { $0.isActivated = true }
         default: return
         }
-        hub.step.tell(.activated(instance, child.activation(at: hub.now), child.cause))
+        let ordered = child.activation(at: hub.now)
+        hub.step.tell(.activated(instance, ordered == .fresh ? recovered ?? .fresh : ordered, child.cause))
     }
 
     private mutating func becameActive(_ place: UInt32, _ child: HostedChild, _ hub: inout HubContext) {

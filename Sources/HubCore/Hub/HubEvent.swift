@@ -45,7 +45,7 @@ package enum HubEvent: Equatable, Sendable {
 
     // MARK: From instances; each order is answered once
 
-    case instancesStarted([InstanceID])
+    case instancesStarted([InstanceID], recovered: [InstanceID: Activation] = [:])
     /// Hidden instances were created and wait to be opened.
     case instancesMade([InstanceID])
     /// An instance could not be created, or a hidden one could not apply its state.
@@ -97,7 +97,7 @@ package enum HubEvent: Equatable, Sendable {
 extension HubEvent {
     package init(_ report: InstanceReport) {
         switch report {
-        case .started(let instances): self = .instancesStarted(instances)
+        case .started(let instances, let recovered): self = .instancesStarted(instances, recovered: recovered)
         case .waits(let instance): self = .instanceWaits(instance)
         case .confirmed(let instance): self = .speculationConfirmed(instance)
         case .letGo(let instance): self = .instanceLetGo(instance)

@@ -159,7 +159,8 @@ package struct HubMachine: Machine, Equatable {
             compareMembers()
             beginSweep()
         case .restoreChanged(let status): hub.restore = status
-        case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
+        case .instancesStarted(let instances, let recovered):
+            for instance in instances { hosting.started(instance, recovered: recovered[instance], &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)
         case .followed(let child, let isFollowed): listing.follows.set(child, isFollowed)

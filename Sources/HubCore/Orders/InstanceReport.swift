@@ -2,7 +2,8 @@
 
 /// The answer to an order, or news of an instance, for its hub.
 package enum InstanceReport: Equatable, Sendable {
-    case started([InstanceID])
+    /// - `recovered`: those that began with a state. Their hub does not know whether the copies had one.
+    case started([InstanceID], recovered: [InstanceID: Activation] = [:])
     /// Its initializer waits for the hub.
     case waits(InstanceID)
     /// Its speculative specification holds, and its initializer is about to run.

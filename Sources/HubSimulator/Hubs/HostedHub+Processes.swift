@@ -45,7 +45,7 @@ extension HostedHub {
         case .ended(_, let reason), .stopEnded(_, let reason, _): world.coverage.reach(.exit(reason.kind))
         default: break
         }
-        guard case .started(let new) = report, case .instancesStarted(let others) = inbox.last else {
+        guard case .started(let new, _) = report, case .instancesStarted(let others, _) = inbox.last else {
             return post(HubEvent(report))
         }
         inbox[inbox.count - 1] = .instancesStarted(others + new)

@@ -44,7 +44,7 @@ extension HubEvent: Described {
             (.changeAsked, "asked \(id.number): change \(child)\(hashed: metadata, tags)\(hashed: deadline)")
         case .restartAsked(let id, let child, let deadline):
             (.changeAsked, "asked \(id.number): restart \(child)\(hashed: deadline)")
-        case .instancesStarted(let instances): (.instancesStarted, "started: \(instances)")
+        case .instancesStarted(let instances, _): (.instancesStarted, "started: \(instances)")
         case .instancesMade(let instances): (.instancesMade, "made: \(instances)")
         case .followed(let child, let isFollowed):
             (.searchAsked, "\(isFollowed ? "follows" : "no longer follows") \(child)")

@@ -66,7 +66,7 @@ final class StandbyInstances: Sendable {
 
     private func heard(_ report: InstanceReport) {
         switch report {
-        case .started(let standbys):
+        case .started(let standbys, _):
             guard state.withLock({ $0.isOver }) else {
                 return driver.post(contentsOf: standbys.map { .standby($0, .made) })
             }

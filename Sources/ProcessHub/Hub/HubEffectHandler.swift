@@ -223,7 +223,7 @@ final class HubEffectHandler: Sendable {
 extension HubEffectHandler {
     /// Every note of the machine passes here, in order.
     private func log(_ note: HubNote) {
-        hooks.note(withActivation(note))
+        hooks.note(note)
         spans?.note(note)
         calls.observatory.note(note, in: hub)
         emptying.withLock { $0 }?.note(note, in: hub)
@@ -311,14 +311,6 @@ extension HubEffectHandler {
                 logger.notice("this node takes processes again")
             }
         }
-    }
-
-    /// Fills in the real activation: the machine does not know whether a replacement instance restored any state.
-    private func withActivation(_ note: HubNote) -> HubNote {
-        guard case .activated(let id, .fresh, let cause) = note, cause != .start,
-            let instance = calls.table.instance(owner.process(id.child)), instance.epoch == id.epoch
-        else { return note }
-        return .activated(id, instance.info.facts.activation, cause)
     }
 }
 

@@ -94,7 +94,7 @@ final class HubHooks: Sendable {
     func note(_ report: InstanceReport) {
         guard dispatcher.isListening else { return }
         switch report {
-        case .started(let instances):
+        case .started(let instances, _):
             let started = instances.map(\.child).filter { !$0.isSystem }
             if !started.isEmpty { dispatcher.tell(.postChildrenStart, ChildrenStarted(started: started)) }
         case .failed(let instance, let fault) where !instance.child.isSystem:

@@ -127,7 +127,7 @@ final class HubRuntime: NodeComponent {
         handler.bind { [driver] event in
             switch event {
             // Many processes wake and sleep at once, and each reports that from a task of its own.
-            case .instancesStarted(let started) where started.count == 1: driver.postSoon(event)
+            case .instancesStarted(let started, _) where started.count == 1: driver.postSoon(event)
             case .instanceSlept: driver.postSoon(event)
             default: driver.post(event)
             }

@@ -17,7 +17,12 @@ final class StartBatch: Sendable {
     func close() { Self.report(started.withLock { $0.take() } ?? []) }
 
     static func report(_ started: [Started]) {
-        started.first?.instance.owner.report(.started(started.map(\.id)))
+        var recovered: [InstanceID: Activation] = [:]
+        for (id, instance) in started {
+            let activation = instance.info.facts.activation
+            if activation != .fresh { recovered[id] = activation }
+        }
+        started.first?.instance.owner.report(.started(started.map(\.id), recovered: recovered))
         for start in started { start.instance.post(.startReported) }
     }
 }

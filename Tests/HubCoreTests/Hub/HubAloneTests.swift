@@ -43,6 +43,21 @@ struct HubAloneTests {
         #expect(effects.isEmpty)
     }
 
+    @Test("hooks hear of a recovered state, even if the instance is about to end", arguments: [false, true])
+    func recovered(isStopped: Bool) throws {
+        let cluster = cluster()
+        cluster.start([Child(id: "c", kind: "slow")], on: "a")
+        cluster.run { !cluster["a"].instances.isEmpty }
+        let instance = try #require(cluster["a"].instances.keys.first)
+        if isStopped { cluster.stop(["c"], on: "a") }
+        cluster.run(.milliseconds(10))
+        let restored = Activation.restored(version: 2, age: .zero)
+        var effects: [HubEffect] = []
+        cluster["a"].machine.handle(
+            .instancesStarted([instance], recovered: [instance: restored]), at: cluster.now, into: &effects)
+        #expect(effects.contains(.tell(.activated(instance, restored, .start))))
+    }
+
     @Test("requests wait until the node is serving")
     func beforeServing() {
         let cluster = HubCluster()

@@ -270,7 +270,7 @@ final class HubCluster {
             (node.batchStart, node.batchEvents) = (node.machine.registry.totalWork, 0)
         }
         switch event {
-        case .instancesStarted(let all):
+        case .instancesStarted(let all, _):
             for instance in all where node.instances[instance] != .ending { node.instances[instance] = .running }
         case .instancesMade(let all): for instance in all { node.instances[instance] = .hidden }
         case .instanceFailed(let instance, _), .instanceEnded(let instance, _), .instanceSlept(let instance),

@@ -231,7 +231,7 @@ struct InstancesTests {
             ) { report in
                 let texts =
                     switch report {
-                    case .started(let all): all.map { "started \($0.child)" }
+                    case .started(let all, _): all.map { "started \($0.child)" }
                     case .failed(let one, _): ["failed \(one.child)"]
                     case .ended(let one, let reason): ["ended \(one.child), \(reason)"]
                     case .outdated(let one, _): ["outdated \(one.child)"]
