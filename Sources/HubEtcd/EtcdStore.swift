@@ -49,11 +49,15 @@ public struct EtcdStore: HubStore {
     public init(
         _ endpoints: [String], tls: EtcdTLS? = nil, user: EtcdUser? = nil, prefix: String = "/process-hub/"
     ) {
+        self.init(endpoints, tls: tls, user: user, prefix: prefix, patience: Self.patience)
+    }
+
+    init(_ endpoints: [String], tls: EtcdTLS?, user: EtcdUser?, prefix: String, patience: Duration) {
         self.prefix = prefix
         cluster = ""
         keys = RecordKeys(prefix: prefix, cluster: cluster)
         client = Result { () throws(HubError) in
-            try EtcdClient(endpoints, tls: tls, user: user, patience: Self.patience)
+            try EtcdClient(endpoints, tls: tls, user: user, patience: patience)
         }
         removal = RemovalLease(prefix: prefix)
     }

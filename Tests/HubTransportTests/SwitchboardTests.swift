@@ -53,22 +53,23 @@ struct SwitchboardTests {
         let gone = try await TestNode.start("g")
         await gone.stop()
         let unknown = PeerAddress(host: "localhost", port: 7)
-        let a = try await TestNode.start("a") {
-            $0.names = NameBook { _, done in done(.failure(LookupFault(reason: "no such name"))) }
-            $0.limits.seedPatience = .milliseconds(200)
-            $0.seeds = [gone.address, other.address, unknown]
-        }
-        func missed(_ seed: PeerAddress, _ losses: LinkLoss...) async throws {
-            try await eventually("\(seed) is missed, for one of \(losses)") {
-                a.recorder.now.events.contains {
-                    if case .seedMissed(seed, let loss?) = $0 { losses.contains(loss) } else { false }
-                }
+        let seeds = [gone.address, other.address, unknown]
+        var losses: [PeerAddress: LinkLoss] = [:]
+        // A seed is reported once. If its first dial outlasts the patience, as on a busy machine, there is no reason yet.
+        for patience: Duration in [.milliseconds(200), .seconds(3), .seconds(30)] where losses.count < seeds.count {
+            let a = try await TestNode.start("a") {
+                $0.names = NameBook { _, done in done(.failure(LookupFault(reason: "no such name"))) }
+                $0.limits.seedPatience = patience
+                $0.seeds = seeds
             }
+            try await eventually { a.recorder.now.events.count { $0.word == "seed-missed" } == seeds.count }
+            for case .seedMissed(let seed, let loss?) in a.recorder.now.events { losses[seed] = loss }
+            await a.stop()
         }
-        try await missed(gone.address, .noListener)
-        try await missed(other.address, .refused(.otherCluster), .refusedByPeer(HandshakeRefusal(.otherCluster)))
-        try await missed(unknown, .unresolved("no such name"))
-        await a.stop()
+        let refusals: [LinkLoss?] = [.refused(.otherCluster), .refusedByPeer(HandshakeRefusal(.otherCluster))]
+        #expect(losses[gone.address] == .noListener)
+        #expect(refusals.contains(losses[other.address]))
+        #expect(losses[unknown] == .unresolved("no such name"))
         await other.stop()
     }
 
