@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# The same as `swift run phub-demo` and `swift test`, with a shorter first build.
+# `demo` and `test` are the same as `swift run phub-demo` and `swift test`, with a shorter first build.
 # OPTIONS go to SwiftPM, as in: make test OPTIONS='--traits Postgres'
 
-.PHONY: demo test
+.PHONY: demo test core
 .NOTPARALLEL:
 
 demo:
@@ -12,3 +12,7 @@ demo:
 test:
 	dev/build.sh --build-tests $(OPTIONS)
 	swift test --skip-build $(OPTIONS)
+
+# The tests of HubCore, HubWire and the simulator. FILTER selects some, and REPLAY runs the simulator instead.
+core:
+	@dev/core/run.sh
