@@ -4,16 +4,14 @@ internal import DequeModule
 
 /// What a kind and its node say about a process's record.
 package struct AgendaSettings: Equatable, Sendable {
-    package var keys = KeyRetention()
+    package var keys: KeyRetention
     package var events = EventRetention()
     package var isConcurrent = false
     /// Whether readers get an event only once it is committed.
     package var isSynchronous = false
     /// Whether replicas or a store get its states.
     package var hasCopies = true
-    /// An heir lets no receiver forget. If the stop was lost, the process itself may repeat the same sends.
-    package var isHeir = false
-    /// The process's kind, for the dead letters of its call-backs.
+    /// The process's kind, for the dead letters of its call-backs; `nil` for a type that this node does not know.
     package var kind: ProcessKind?
     /// The epoch under which the instance began, which the cursors of its events show.
     package var epoch = Epoch.none
@@ -24,7 +22,14 @@ package struct AgendaSettings: Equatable, Sendable {
     /// The activities that this node can run.
     package var activities: [MethodName: ActivityTerms] = [:]
 
-    package init() {}
+    /// - Parameter keys: how long the kind keeps keys. An heir keeps as many as any kind may leave it.
+    package init(kind: ProcessKind?, keys: KeyRetention = KeyRetention()) {
+        self.kind = kind
+        self.keys = kind == .heir ? KeyRetention(count: Limits.keys, digests: Limits.keys) : keys
+    }
+
+    /// An heir lets no receiver forget. If the stop was lost, the process itself may repeat the same sends.
+    package var isHeir: Bool { kind == .heir }
 }
 
 /// Decides, for one instance, which timers fire, which sends leave, which calls are repetitions, and which events

@@ -59,16 +59,11 @@ extension HostedHub {
         guard world.plan.conditions.hubs.hasRecords, hasCopies, Behaviour(child.kind).handsOver else {
             return nil
         }
-        var settings = AgendaSettings()
+        var settings = AgendaSettings(kind: child.kind, keys: world.plan.conditions.hubs.keys)
         settings.epoch = epoch
         (settings.isSynchronous, settings.events) = (true, EventRetention(count: 40))
-        let ofHeir = KeyRetention(count: Limits.keys, digests: Limits.keys)
-        settings.isHeir = child.kind == .heir
-        settings.keys = settings.isHeir ? ofHeir : world.plan.conditions.hubs.keys
-        if world.isRecommended { (settings.kind, settings.expiry) = (child.kind, world.expiry(of: child.id)) }
-        if world.plan.conditions.hubs.hasActivities {
-            (settings.activities, settings.kind) = (ActivityLedger.terms, child.kind)
-        }
+        settings.expiry = world.expiry(of: child.id)
+        if world.plan.conditions.hubs.hasActivities { settings.activities = ActivityLedger.terms }
         var agenda = Agenda(origin: epoch.stamp, settings)
         if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
         let isJournaled = !world.isRecommended || (!child.id.isSystem && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)

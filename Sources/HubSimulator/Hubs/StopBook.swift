@@ -90,7 +90,9 @@ struct StopBook {
         if let then, effects[then] == nil, !world.isMortal(debt.maker) { return "never calls back" }
         // Its receiver has refused it, and the call-back has said so.
         if world.idleCalls[call] != nil { return nil }
-        let isReported = deadLetters[call] != nil || (debt.isGivenUp && then.map(world.calls.wasExecuted) == true)
+        // The call-back of a sender that has stopped is a dead letter itself.
+        let isCalledBack = then.map { world.calls.wasExecuted($0) || deadLetters[$0] != nil } == true
+        let isReported = deadLetters[call] != nil || (debt.isGivenUp && isCalledBack)
         return effects[call] != nil || isReported ? nil : "was saved, and neither delivered nor reported"
     }
 }

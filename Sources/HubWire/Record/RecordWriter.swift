@@ -186,7 +186,7 @@ package struct RecordWriter: Sendable {
             if library == nil { library = other }
             initialTimers += state.initialTimers.filter { !initialTimers.contains($0) }
         }
-        var agenda = Agenda(origin: .zero, AgendaSettings())
+        var agenda = Agenda(origin: .zero, AgendaSettings(kind: nil))
         agenda.adopt(library ?? LibraryState(), initialTimers: initialTimers.suffix(Limits.initialTimers))
         var writer = RecordWriter(agenda, isJournaled: false)
         return try writer.snapshot(of: merged, with: gate, at: .zero)

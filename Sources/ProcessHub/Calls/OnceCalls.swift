@@ -15,10 +15,9 @@ extension CallServer {
         if let record = info.record { return record }
         let kind = kind()
         let plan = kind?.record ?? RecordPlan()
-        var settings = AgendaSettings()
-        (settings.keys, settings.events) = (plan.keys, plan.events ?? EventRetention())
+        var settings = AgendaSettings(kind: kind?.kind, keys: plan.keys)
+        settings.events = plan.events ?? EventRetention()
         (settings.isConcurrent, settings.callDeadline) = (kind?.isConcurrent ?? false, callDeadline)
-        (settings.kind, settings.isHeir) = (kind?.kind, kind?.kind == .heir)
         settings.expiry = kind?.entity?.expiry
         let least = rig == nil ? Limits.leastJournalBytes : Limits.leastTestJournalBytes
         let record = info.adopt(

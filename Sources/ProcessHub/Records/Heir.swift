@@ -11,7 +11,6 @@ distributed actor Heir: Replicated {
     static var kind: ProcessKind { .heir }
     static var replication: CopyPace { .synchronous }
     static var idempotent: Set<MethodName> { [Parcel.method, "erase(_:)"] }
-    static var keyRetention: KeyRetention { KeyRetention(count: Limits.keys, digests: Limits.keys) }
 
     /// See ``Agenda/nextReview(since:sleeps:at:)``.
     private var since: WallTime = 0

@@ -11,7 +11,7 @@ struct ActivityAgendaTests {
     private static func stamp(_ time: UInt64) -> Stamp { Stamp(time: time, incarnation: Incarnation(rawValue: 1)) }
 
     private func agenda(attempts: Int = 1) throws -> Agenda {
-        var settings = AgendaSettings()
+        var settings = AgendaSettings(kind: nil)
         settings.activities["Pay"] = ActivityTerms(
             attempts: attempts, backOff: .seconds(1) ... .seconds(1), deadline: .seconds(60))
         var agenda = Agenda(origin: Self.stamp(1), settings)

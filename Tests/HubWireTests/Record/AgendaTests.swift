@@ -11,7 +11,7 @@ struct AgendaTests {
 
     private func writer(_ time: UInt64 = 1) -> RecordWriter {
         let origin = Stamp(time: time, incarnation: Incarnation(rawValue: 1))
-        return RecordWriter(Agenda(origin: origin, AgendaSettings()), isJournaled: false)
+        return RecordWriter(Agenda(origin: origin, AgendaSettings(kind: nil)), isJournaled: false)
     }
 
     private func run(_ once: Once, answering byte: UInt8, in agenda: inout Agenda) -> [UInt8]? {
@@ -151,7 +151,7 @@ struct AgendaTests {
 
     @Test("a key with a birth never runs after a stop, although the heir's clock is ahead", arguments: [0, 2], 0...2)
     func skewedHeir(digests: Int, laterKeys: Int) {
-        var settings = AgendaSettings()
+        var settings = AgendaSettings(kind: nil)
         settings.keys = KeyRetention(time: .seconds(10), count: 1, digests: digests)
         let key = Once.key("k", fingerprint: 1, KeyTerms(born: 3 * Self.second))
         var stopped = Agenda(origin: .zero, settings)
@@ -233,7 +233,9 @@ struct AgendaTests {
     @Test("an heir unpacks the parcels in a saved outbox, and keeps their sends ahead of later ones")
     func parcelsInOutbox() throws {
         let (receiver, call) = (Receiver("r", of: "h", kind: "k"), KeptCall("m()", []))
-        var (stopped, heir) = (Agenda(origin: .zero, AgendaSettings()), Agenda(origin: .zero, AgendaSettings()))
+        var (stopped, heir) = (
+            Agenda(origin: .zero, AgendaSettings(kind: nil)), Agenda(origin: .zero, AgendaSettings(kind: nil))
+        )
         let first = KeptSend(SendID(.zero, 0), to: receiver, call, start: nil)
         try stopped.send(call, to: receiver, start: nil)
         let target = SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s")
@@ -246,7 +248,7 @@ struct AgendaTests {
 
     @Test("a process that stops itself leaves a stuck send to its heir, so that two never wait for each other")
     func stuckStop() throws {
-        var agenda = Agenda(origin: .zero, AgendaSettings())
+        var agenda = Agenda(origin: .zero, AgendaSettings(kind: nil))
         try agenda.send(KeptCall("m()", []), to: Receiver("r", of: "h", kind: "k"), start: nil)
         _ = agenda.postponesStop(heir: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"))
         if let commit = agenda.turnEnds(at: .zero).commit { agenda.ended(commit, isCopied: true, at: .zero) }
