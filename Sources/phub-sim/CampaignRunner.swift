@@ -64,7 +64,7 @@ struct CampaignRunner {
         guard let violation = result.violation else { return }
         failures += 1
         eraseProgress()
-        print("\(violation)\n\(result.replay)")
+        print("\(violation)\n\(campaign.replay(of: result.plan))")
         fflush(nil)
     }
 

@@ -15,7 +15,7 @@ struct SimulateCommand: ParsableCommand {
             with status 1. If it is interrupted, it reports the seeds that it has finished.
             """)
 
-    @Option(help: "Run this seed alone. With --scenario, it varies the timing.")
+    @Option(help: "Run this seed alone. With --scenario, it replaces the seed of the file.")
     var seed: UInt64?
     @Option(help: "The number of seeds to run.")
     var seeds: UInt64 = 100
@@ -87,15 +87,14 @@ struct SimulateCommand: ParsableCommand {
     }
 
     private func runScenario(at path: String) throws {
-        var script = try script(at: path)
+        let script = try script(at: path)
         guard script.isPlain || !shrink else { throw ValidationError("--shrink cannot write a setup or its steps") }
-        if let seed { script.plan.seed = seed }
         try runOne(script.plan, steps: script.steps)
     }
 
     private func script(at path: String) throws -> Script {
         do {
-            return try Script(SourceFile.text(at: path))
+            return try Script(SourceFile.text(at: path) + (seed.map { "\nseed \($0)" } ?? ""))
         } catch let fault as Scenario.Fault {
             throw ValidationError("\(path), \(fault)")
         }
@@ -104,6 +103,7 @@ struct SimulateCommand: ParsableCommand {
     private func runOne(_ plan: Plan, steps: [UserStep] = []) throws {
         let result = Simulation.run(plan, steps: steps, reporter: trace ? { print($0) } : nil)
         print("trace \(Text.hex(result.traceHash)), \(result.coreEvents) events, \(result.calls) calls")
+        if !plan.hasFault { print("the run had no fault") }
         if let delays = result.delays { print(delays) }
         guard let violation = result.violation else { return print("clean") }
         print(violation)

@@ -28,6 +28,9 @@ struct CampaignReport {
         Swift.print(
             "\(campaign.seeds) seeds, \(failures == 0 ? "all clean" : "\(failures) not clean"): \(campaign.coreEvents) events, \(rate) events/s, \(campaign.calls) calls, \(campaign.operations) operations,",
             "\(campaign.simulated / .seconds(1)) simulated seconds, \(speed) times as fast as time")
+        if campaign.seedsWithoutFault > 0 {
+            Swift.print("\(campaign.seedsWithoutFault) of \(campaign.seeds) seeds had no fault")
+        }
         if let delays = campaign.delays { Swift.print(delays) }
     }
 

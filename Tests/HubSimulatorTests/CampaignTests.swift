@@ -27,7 +27,7 @@ struct CampaignTests {
         var campaign = Campaign(nodes: 3...5, duration: .seconds(10))
         for seed in 110...112 as ClosedRange<UInt64> {
             let result = campaign.run(seed)
-            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            #expect(result.violation == nil, "\(campaign.replay(of: result.plan))")
             await Task.yield()
         }
     }
@@ -38,7 +38,7 @@ struct CampaignTests {
         var campaign = Campaign(nodes: 3...5, duration: .seconds(12), profile: .moves)
         for seed in Thorough.extent(1...20, otherwise: 2...2) as ClosedRange<UInt64> {
             let result = campaign.run(seed)
-            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            #expect(result.violation == nil, "\(campaign.replay(of: result.plan))")
             calls += result.calls
             moves += result.coverage[.hubNote(.childMoved)]
             await Task.yield()
@@ -52,7 +52,7 @@ struct CampaignTests {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .copies)
         for seed in Thorough.extent(1...40, otherwise: 10...10) as ClosedRange<UInt64> {
             let result = campaign.run(seed)
-            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            #expect(result.violation == nil, "\(campaign.replay(of: result.plan))")
             await Task.yield()
         }
         #expect(campaign.calls > 100)
@@ -153,6 +153,7 @@ enum Regression {
         var campaign = Campaign(
             nodes: nodes...nodes, duration: .seconds(seconds), profile: value("--profile").flatMap(Profile.init))
         campaign.hasHubs = !words.contains("--without-hubs")
+        campaign.hasGossip = words.contains("--gossip")
         return campaign.plan(of: seed)
     }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import HubCore
 import TestSupport
 import Testing
 
@@ -92,10 +93,48 @@ struct ScenarioTests {
         #expect(throws: Scenario.Fault.self) { try Scenario.plan(of: lines) }
     }
 
-    @Test("a plan written as a scenario and read again is the same plan", arguments: 1...40 as ClosedRange<UInt64>)
-    func roundTrip(seed: UInt64) throws {
-        var plan = PlanMaker.plan(seed: seed, nodes: 5, duration: .seconds(40))
-        plan.shapes = []
+    @Test("a plan written as a scenario and read again is the same plan", arguments: [nil] + Profile.allCases)
+    func roundTrip(profile: Profile?) throws {
+        var campaign = Campaign(nodes: 1...9, duration: .seconds(60), profile: profile)
+        for seed in 1...40 as ClosedRange<UInt64> {
+            campaign.hasGossip = seed % 5 == 0
+            campaign.hasHubs = seed % 7 != 0
+            var plan = campaign.plan(of: seed)
+            plan.shapes = []
+            let read = try Script(plan.scenario).plan
+            #expect(read == plan, "\(campaign.replay(of: plan))")
+            #expect(read.conditions.hubs.setup.allowsTransactions == plan.conditions.hubs.setup.allowsTransactions)
+        }
+    }
+
+    @Test("a scenario keeps its settings when it is written again, as by the shrinker")
+    func settings() throws {
+        let plan = try Scenario.plan(of: "regions 20ms\ncallers 2\nauthority slow\nat 3s: launch x on a\n")
         #expect(try Scenario.plan(of: plan.scenario) == plan)
+    }
+
+    /// After the world has worked for a while, one hub's machine hears nothing more, not even of its own calls.
+    private final class Deafness: Meddler {
+        private var first: Instant?
+
+        func handle(
+            _ event: HubEvent, at now: Instant, seat: Int, by machine: inout HubMachine,
+            into effects: inout [HubEffect]
+        ) {
+            if seat == 0, first == nil { first = now }
+            if seat == 0, let first, first.duration(to: now) > .seconds(5) { return }
+            machine.handle(event, at: now, into: &effects)
+        }
+    }
+
+    @Test(
+        "the scenario of a failing seed fails in the same way", .needs(.fullRun), arguments: [nil] + Profile.allCases)
+    func sameFailure(profile: Profile?) async throws {
+        let plan = Campaign(nodes: 3...3, duration: .seconds(20), profile: profile).plan(of: 1)
+        let drawn = Simulation.run(plan, meddler: Deafness())
+        let written = Simulation.run(try Script(plan.scenario).plan, meddler: Deafness())
+        #expect(written.violation == (try #require(drawn.violation)))
+        #expect(written.traceHash == drawn.traceHash)
+        await Task.yield()
     }
 }

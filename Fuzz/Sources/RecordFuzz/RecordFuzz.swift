@@ -25,7 +25,7 @@ public func fuzzRecords(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     } catch {
         fatalError("a record was read but cannot be written: \(error)")
     }
-    var agenda = Agenda(origin: .zero, AgendaSettings())
+    var agenda = Agenda(origin: .zero, AgendaSettings(kind: nil))
     agenda.adopt(contents.library, initialTimers: [])
     for timer in agenda.next(at: .zero, wall: 1 << 60, isInTurn: false).timers { _ = timer.missedTicks(at: 1 << 60) }
     agenda.publish([1])

@@ -19,6 +19,7 @@ package struct Campaign: Sendable {
     package private(set) var operations: UInt64 = 0
     package private(set) var simulated: Time = 0
     package private(set) var seeds: UInt64 = 0
+    package private(set) var seedsWithoutFault: UInt64 = 0
     package private(set) var delays: Delays?
 
     /// How many results of each job may wait for a slow seed before them.
@@ -34,9 +35,24 @@ package struct Campaign: Sendable {
         var chance = Chance.conditions.stream(of: ~seed)
         let count = nodes.lowerBound + chance.index(below: nodes.count)
         var plan = PlanMaker.plan(seed: seed, nodes: count, duration: duration, profile: profile)
-        if hasGossip { plan.conditions.hubs.drawGossip(of: seed) }
-        if !hasHubs { plan.conditions.hubs = HubConditions() }
+        if hasGossip {
+            plan.conditions.hubs.drawGossip(of: seed)
+            plan.settings.append("gossip drawn")
+        }
+        if !hasHubs {
+            plan.conditions.hubs = HubConditions()
+            plan.settings.append("hubs 0")
+        }
         return plan
+    }
+
+    /// The command that repeats the run of a plan of this campaign.
+    package func replay(of plan: Plan) -> String {
+        var command = "phub-sim --seed \(plan.seed) --nodes \(plan.nodes) --seconds \(plan.duration / .seconds(1))"
+        if let profile { command += " --profile \(profile.rawValue)" }
+        if hasGossip { command += " --gossip" }
+        if !hasHubs { command += " --without-hubs" }
+        return command
     }
 
     /// Runs one seed and updates the totals.
@@ -79,6 +95,7 @@ package struct Campaign: Sendable {
         operations += result.operations
         simulated += result.simulated
         seeds += 1
+        if !result.plan.hasFault { seedsWithoutFault += 1 }
         if let new = result.delays { delays = delays?.joined(with: new) ?? new }
     }
 }

@@ -13,20 +13,6 @@ package struct RunResult: Sendable {
     package var coverage: Coverage
     /// `nil` in a world without time limits.
     package var delays: Delays?
-
-    /// The command that reproduces this run.
-    package var replay: String {
-        var named = plan.profile
-        if plan.conditions.hubs.hasRushes { named = .overload }
-        if plan.conditions.hubs.hasActivities { named = .activities }
-        if plan.conditions.hubs.hasErasures { named = .erasures }
-        if plan.conditions.hubs.setup.allowsTransactions { named = .transactions }
-        let profile = named.map { " --profile \($0.rawValue)" } ?? ""
-        let hubs =
-            plan.conditions.hubs.hubs == 0 ? " --without-hubs" : plan.conditions.hubs.hasGossip ? " --gossip" : ""
-        return "phub-sim --seed \(plan.seed) --nodes \(plan.nodes) --seconds \(plan.duration / .seconds(1))\(profile)"
-            + hubs
-    }
 }
 
 package enum Simulation {

@@ -47,18 +47,20 @@ extension HostedHub {
         } else {
             call(account, withNewKey: world.calls.begin(account, of: self))
         }
-        for _ in 0...callChance.below(4) {
-            let pool = callChance.below(2) == 0 ? TransactionBook.accounts : HubWorld.entities
-            let children = Set((0..<callChance.pick([2, 2, 3])).map { _ in callChance.pick(pool) }).sorted()
-            let number = world.transactions.all.count
-            let key = callChance.below(3) == 0 ? nil : Once.key("t\(number)", fingerprint: 1, KeyTerms(born: wall))
-            let thrower = callChance.below(6) == 0 ? callChance.pick(children) : nil
-            world.transactions.all.append(TransactionBook.Transaction(children: children, key: key, thrower: thrower))
-            let step = TransactionStep(children.map { TransactionStep.Part($0, kind: "any", start: nil, calls: []) })
-            let deadline = now.advanced(by: Limits.callDeadline)
-            let attempts = TransactionAttempts(step, hasKey: key != nil, deadline: deadline, seed: callChance.next())
-            attempt(number, attempts, since: world.now)
-        }
+        for _ in 0...callChance.below(4) { makeTransaction() }
+    }
+
+    func makeTransaction() {
+        let pool = callChance.below(2) == 0 ? TransactionBook.accounts : HubWorld.entities
+        let children = Set((0..<callChance.pick([2, 2, 3])).map { _ in callChance.pick(pool) }).sorted()
+        let number = world.transactions.all.count
+        let key = callChance.below(3) == 0 ? nil : Once.key("t\(number)", fingerprint: 1, KeyTerms(born: wall))
+        let thrower = callChance.below(6) == 0 ? callChance.pick(children) : nil
+        world.transactions.all.append(TransactionBook.Transaction(children: children, key: key, thrower: thrower))
+        let step = TransactionStep(children.map { TransactionStep.Part($0, kind: "any", start: nil, calls: []) })
+        let deadline = now.advanced(by: Limits.callDeadline)
+        let attempts = TransactionAttempts(step, hasKey: key != nil, deadline: deadline, seed: callChance.next())
+        attempt(number, attempts, since: world.now)
     }
 
     private func attempt(_ number: Int, _ attempts: TransactionAttempts, since began: Time) {

@@ -50,6 +50,7 @@ extension HostedHub {
         switch callChance.below(10) {
         case 0: callEntity()
         case 1: read(ChildID("b\(seat)-\(resident.mint())"))
+        case 2...4 where copying.allowsTransactions: makeTransaction()
         default: read(ChildID("b\(callChance.below(60))"))
         }
     }

@@ -15,8 +15,8 @@ final class HubWorld {
     @exclusivity(unchecked) var isCalm = false
     /// No fault is active.
     @exclusivity(unchecked) var isQuiet = false
-    /// Whether any node has seen another leave gracefully.
-    var hasLeavers = false
+    /// When each node was last seen to leave gracefully, by any other.
+    var lastLeaves: [NodeName: Time] = [:]
     /// An operator has reset the cluster size.
     @exclusivity(unchecked) var areSidesSet = false
     /// Callers ask for nothing more.

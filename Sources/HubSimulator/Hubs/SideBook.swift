@@ -9,6 +9,10 @@ struct SideBook {
     private var members: [Member] = []
     /// The runs in the largest view, by their nodes. A node that is seen again has its latest run here.
     private var met: [NodeName: Int] = [:]
+    /// When each member, or each one that is missing, last came into the view.
+    private var arrivals: [NodeName: Time] = [:]
+    /// The members that went without leaving, since the side last had the size of a static quorum.
+    private var lost: Set<NodeName> = []
     /// Whether the last event was a message that has had no effects yet.
     var hasMessages = false
 
@@ -22,10 +26,19 @@ struct SideBook {
     }
 
     mutating func see(_ view: MemberView, on hub: HostedHub) {
-        if members.contains(where: { view.departure(of: $0.name, $0.incarnation) == .left }) {
-            hub.world.hasLeavers = true
+        for member in members {
+            if view.departure(of: member.name, member.incarnation) == .left {
+                hub.world.lastLeaves[member.name] = hub.world.now
+            } else if !view.contains(member.name) {
+                lost.insert(member.name)
+            }
+        }
+        for member in view.members where !members.contains(where: { $0.incarnation == member.incarnation }) {
+            arrivals[member.name] = hub.world.now
+            lost.remove(member.name)
         }
         members = view.members
+        if members.count >= enough ?? 0 { lost = [] }
         let isLargest = members.count >= met.count
         if isLargest { met = [:] }
         let running = hub.world.hubs(of: hub.id)
@@ -34,10 +47,13 @@ struct SideBook {
         }
     }
 
-    /// Whoever has left, a side has no majority while more of its former members run without it.
     func lacksQuorum(on hub: HostedHub) -> Bool {
-        guard hub.world.hasLeavers else { return members.count < min(enough ?? met.count / 2 + 1, met.count) }
-        guard enough == nil, members.count * 2 < met.count else { return false }
+        let leaves = hub.world.lastLeaves
+        if leaves.isEmpty { return members.count < min(enough ?? met.count / 2 + 1, met.count) }
+        // A side below a static quorum must be the whole cluster. It is not, if it has lost a node that has not left.
+        if enough != nil { return lost.contains { leaves[$0] ?? .min < arrivals[$0] ?? 0 } }
+        // Whoever has left, a side has no majority while more of its former members run without it.
+        guard members.count * 2 < met.count else { return false }
         let outside = hub.world.hubs(of: hub.id).count { other in
             met[other.name] == other.runNumber && !members.contains { $0.name == other.name }
         }

@@ -5,6 +5,15 @@ internal import HubCore
 /// Draws the conditions of a world from its seed.
 enum ConditionsMaker {
     static func conditions(seed: UInt64, nodes: Int, profile: Profile?) -> Conditions {
+        var conditions = conditions(seed: seed, nodes: nodes, base: profile?.base(of: seed))
+        conditions.hubs.hasRushes = profile == .overload || profile == .rushedTransactions
+        conditions.hubs.hasActivities = profile == .activities
+        conditions.hubs.hasErasures = profile == .erasures
+        conditions.hubs.setup.allowsTransactions = profile == .transactions || profile == .rushedTransactions
+        return conditions
+    }
+
+    private static func conditions(seed: UInt64, nodes: Int, base profile: Profile?) -> Conditions {
         var chance = Chance.conditions.stream(of: seed)
         var conditions = Conditions()
         drawNetwork(&conditions, &chance)

@@ -55,6 +55,22 @@ package enum Fault: Hashable, Sendable {
     case resume(Int)
 }
 
+extension Plan {
+    /// Whether anything goes wrong. A node that joins, drains or leaves, and a hub that starts or stops, are no faults.
+    package var hasFault: Bool {
+        if conditions.lossPerMillion > 0 || conditions.slowNode != nil || conditions.hubs.areStoresFaulty {
+            return true
+        }
+        return faults.contains { planned in
+            switch planned.fault {
+            case .start, .drain, .empty, .leave, .find, .startHub, .stopHub: false
+            case .copyDisk, .heal, .healAll, .resume: false
+            default: true
+            }
+        }
+    }
+}
+
 /// A fault and its time.
 package struct Planned: Hashable, Sendable {
     package var time: Time

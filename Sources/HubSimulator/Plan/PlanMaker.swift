@@ -25,14 +25,8 @@ package struct PlanMaker {
 
     /// - Parameter profile: `nil` lets the seed draw its own mixture, and its own limits.
     package static func plan(seed: UInt64, nodes: Int, duration: Time, profile: Profile? = nil) -> Plan {
-        var base = [.overload, .erasures, .transactions].contains(profile) ? .recommended : profile
-        if profile == .activities { base = seed.isMultiple(of: 2) ? .stops : .recommended }
-        var maker = PlanMaker(seed: seed, nodes: nodes, duration: duration, profile: base)
-        maker.plan.conditions.hubs.hasRushes = profile == .overload
+        var maker = PlanMaker(seed: seed, nodes: nodes, duration: duration, profile: profile)
         maker.draw()
-        maker.plan.conditions.hubs.hasActivities = profile == .activities
-        maker.plan.conditions.hubs.hasErasures = profile == .erasures
-        maker.plan.conditions.hubs.setup.allowsTransactions = profile == .transactions
         return maker.plan
     }
 
@@ -40,7 +34,8 @@ package struct PlanMaker {
         plan = Plan(seed: seed, nodes: nodes, duration: duration, profile: profile)
         chance = Chance.faults.stream(of: seed)
         plan.conditions = ConditionsMaker.conditions(seed: seed, nodes: nodes, profile: profile)
-        weights = Self.weights(of: profile, hasStore: plan.conditions.hubs.store != .none, using: &chance)
+        plan.settings = ["conditions \(profile?.rawValue ?? "drawn")"]
+        weights = Self.weights(of: plan.profile, hasStore: plan.conditions.hubs.store != .none, using: &chance)
     }
 
     private static func weights(
@@ -67,7 +62,9 @@ package struct PlanMaker {
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
-            case .overlaps, .recommended, .majority, .activities, .overload, .erasures, .transactions: []
+            case .overlaps, .recommended, .majority, .activities, .overload, .erasures, .transactions,
+                .rushedTransactions:
+                []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]

@@ -57,6 +57,17 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     case erasures
     /// As `recommended`, with transactions whose commits are slow, late or repeated during faults.
     case transactions
+    /// As `transactions`, with the rushes of `overload`. A part of each rush are transactions.
+    case rushedTransactions = "rushed-transactions"
+
+    /// The profile whose faults and checks the world of a seed has. The others add features to it.
+    func base(of seed: UInt64) -> Profile {
+        switch self {
+        case .overload, .erasures, .transactions, .rushedTransactions: .recommended
+        case .activities: seed.isMultiple(of: 2) ? .stops : .recommended
+        default: self
+        }
+    }
 
     /// Whether its children have synchronous copies, and recover between their troubles.
     var keepsState: Bool {
@@ -72,9 +83,11 @@ package struct Plan: Hashable, Sendable {
     package var nodes: Int
     /// When the last fault ends. The run continues for the time allowed to converge.
     package var duration: Time
-    /// `nil` if the seed drew a mixture of its own.
+    /// The ``Profile/base(of:)`` of the profile that was asked for; `nil` if the seed drew a mixture of its own.
     package var profile: Profile?
     package var conditions = Conditions()
+    /// The lines of a scenario that give these conditions.
+    package var settings: [String] = []
     /// In the order of their times.
     package var faults: [Planned] = []
     /// What callers of a scenario ask of the first hub, in the order of their times.
@@ -90,7 +103,7 @@ package struct Plan: Hashable, Sendable {
         self.seed = seed
         self.nodes = nodes
         self.duration = duration
-        self.profile = profile
+        self.profile = profile?.base(of: seed)
     }
 }
 

@@ -54,10 +54,13 @@ struct ScenarioReader {
     private var tombstoneLifetime: Time?
     private var addressesAreShown: Bool?
     private var distance: Time?
+    private var hasGossip = false
+    private var settings: [String] = []
 
     var finished: Plan {
         var plan = Plan(seed: seed, nodes: nodes, duration: duration, profile: profile)
         if isDrawn { plan.conditions = ConditionsMaker.conditions(seed: seed, nodes: nodes, profile: profile) }
+        plan.settings = settings
         if let startSpread { plan.conditions.startSpread = startSpread }
         if let distance {
             plan.conditions.delay = distance
@@ -74,6 +77,8 @@ struct ScenarioReader {
     }
 
     private func finish(_ conditions: inout HubConditions) {
+        if hasGossip { conditions.drawGossip(of: seed) }
+        if hubs == 0 { conditions = HubConditions() }
         if let hubs { conditions.hubs = hubs }
         if !requests.isEmpty { conditions.hubs = max(1, conditions.hubs) }
         if isAuthoritySlow { conditions.isAuthoritySlow = true }
@@ -88,16 +93,25 @@ struct ScenarioReader {
         case ("seed", 2): seed = try number(words[1])
         case ("nodes", 2): nodes = Int(try number(words[1], in: 1...UInt64(Seats.most)))
         case ("seconds", 2): duration = .seconds(Int64(try number(words[1], in: 1...Self.longest)))
+        case ("absent", 2): absent = try seats(words[1])
+        case ("at", 3...): try readAt(words)
+        default:
+            try readSetting(words)
+            settings.append(words.joined(separator: " "))
+        }
+    }
+
+    private mutating func readSetting(_ words: Words) throws(Reason) {
+        switch (words[0], words.count) {
         case ("conditions", 2), ("climate", 2): try readConditions(words[1])
         case ("spread", 2): startSpread = try span(words[1])
-        case ("absent", 2): absent = try seats(words[1])
+        case ("gossip", 2) where words[1] == "drawn": hasGossip = true
         case ("hubs", 2): hubs = Int(try number(words[1], in: 0...2))
         case ("callers", 2): callers = Int(try number(words[1], in: 0...16))
         case ("authority", 2) where words[1] == "slow": isAuthoritySlow = true
         case ("addresses", 2) where words[1] == "shown": addressesAreShown = true
         case ("regions", 2): distance = try span(words[1])
         case ("tombstones", 2): tombstoneLifetime = try span(words[1])
-        case ("at", 3...): try readAt(words)
         default: throw Reason(text: "not a line of a scenario")
         }
     }

@@ -5,8 +5,7 @@ internal import HubCore
 extension Plan {
     /// The plan in scenario syntax, as the shrinker reports it. The conditions are redrawn from the seed.
     package var scenario: String {
-        var lines = ["seed \(seed)", "nodes \(nodes)", "conditions \(profile?.rawValue ?? "drawn")"]
-        lines.append("seconds \(duration / .seconds(1))")
+        var lines = ["seed \(seed)", "nodes \(nodes)", "seconds \(duration / .seconds(1))"] + settings
         if !absent.isEmpty { lines.append("absent \(absent.map(Self.name).joined(separator: ","))") }
         lines += faults.map { "at \(Self.span($0.time)): \($0.fault.words)" }
         lines += requests.map { "at \(Self.span($0.time)): \($0.words)" }

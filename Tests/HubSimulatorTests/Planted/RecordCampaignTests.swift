@@ -17,7 +17,7 @@ struct RecordCampaignTests {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .records)
         for seed in Thorough.extent(1...40, otherwise: 2...3) as ClosedRange<UInt64> {
             let result = campaign.run(seed)
-            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            #expect(result.violation == nil, "\(campaign.replay(of: result.plan))")
             await Task.yield()
         }
         #expect(campaign.calls > 100)
@@ -39,6 +39,38 @@ struct RecordCampaignTests {
         let plan = try Scenario.plan(of: "seed 1\nnodes 2\nconditions recommended\nseconds 21\nat 3s: \(fault)\n")
         let meddler = OtherStrategy(partition: isSplit ? Divergence() : MajorityQuorum())
         #expect(Simulation.run(plan, meddler: meddler).violation?.rule == .quorum)
+    }
+
+    @Test("a static quorum is checked after a node has left and returned", .needs(.fullRun))
+    func staticQuorum() throws {
+        let faults = "at 3s: leave e for 1s\nat 10s: cut a,b| for 14s\nat 20s: launch x*8 on a\n"
+        var plan = try Scenario.plan(of: "nodes 5\nseconds 25\n\(faults)")
+        plan.conditions.hubs.setup.partition = .staticQuorum(3)
+        #expect(Simulation.run(plan).violation == nil)
+        let meddler = OtherStrategy(partition: StaticQuorum(2))
+        #expect(Simulation.run(plan, meddler: meddler).violation?.rule == .quorum)
+    }
+
+    @Test("a campaign counts the seeds in which nothing goes wrong")
+    func withoutFault() {
+        let whole = Campaign(nodes: 3...3, duration: .seconds(60), profile: .recommended)
+        #expect((1...3).map { whole.plan(of: $0).hasFault } == [true, true, false])
+        var short = Campaign(nodes: 1...1, duration: .seconds(1), profile: .recommended)
+        _ = short.run(1)
+        #expect(short.seedsWithoutFault == 1)
+    }
+
+    @Test("transactions in a rush are refused in part, and stay whole", .needs(.fullRun))
+    func rushedTransactions() throws {
+        let plan = try Scenario.plan(of: "conditions rushed-transactions\nseconds 10\nat 3s: rush all for 6s\n")
+        let world = World(plan, meddler: nil, reporter: nil)
+        world.run(until: .seconds(3))
+        let before = try #require(world.hubs).transactions.all.count
+        world.run(until: .seconds(9))
+        let rushed = try #require(world.hubs).transactions.all.dropFirst(before)
+        #expect(rushed.contains { $0.committed != nil } && rushed.contains { $0.isDenied })
+        world.run()
+        #expect(world.violation == nil)
     }
 
     @Test("in the recommended setup, a deploy fails no call, and entities are back soon after an outage")
@@ -65,7 +97,7 @@ struct RecordCampaignTests {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(8), profile: .stops)
         for seed in Thorough.extent(1...40, otherwise: 3...3) as ClosedRange<UInt64> {
             let result = campaign.run(seed)
-            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            #expect(result.violation == nil, "\(campaign.replay(of: result.plan))")
             await Task.yield()
         }
         for point in [.ownStop, .savedStop, .inheritedMemory, .callBack] as [RecordPoint] {
@@ -78,7 +110,7 @@ struct RecordCampaignTests {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .entities)
         for seed in Thorough.extent(1...40, otherwise: 2...2) as ClosedRange<UInt64> {
             let result = campaign.run(seed)
-            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            #expect(result.violation == nil, "\(campaign.replay(of: result.plan))")
             await Task.yield()
         }
         #expect(campaign.coverage[.record(.unlistedAnswer)] > 20)
