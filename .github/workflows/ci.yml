@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * *"
 
 permissions:
   contents: read
@@ -15,11 +17,11 @@ jobs:
       image: swift:6.3
       # Tests wait for orphaned programs to disappear, so something must reap them.
       options: --init
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'schedule' && 'nightly' || '' }}
 
   macos:
     # Nobody has built for this platform yet, so a failure does not fail the run.

@@ -14,7 +14,7 @@
 #
 # With ENGINE=postgres, one PostgreSQL server takes the place of etcd. That, `rate` and `wakes` need the server and libpq.
 #
-# TESTS_ON_ETCD=1 swift test --filter ProcessHubTests runs the ordinary cluster tests with etcd as their authority, as CI does.
+# TESTS_ON_ETCD=1 swift test --filter ProcessHubTests runs the ordinary cluster tests with etcd as their authority, as CI does at night.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 

@@ -13,7 +13,7 @@ struct CombinationTests {
         "replicatedSynchronous,concurrentTurns,guided,coldSwap,twoPassive,staticQuorum,gossip,intercepted,keysAndTimers",
         "handover,sharedStore,storeLost,transactions",
     ]
-    /// The rows that `.ci/run` adds.
+    /// The rows that `.ci/run nightly` adds.
     private static let more = [
         "handover,twoPassive,majority,firstWithoutSeeds,declared",
         "plain,temporary,guided,everywherePassive,dynamicQuorum,sharedStore",
