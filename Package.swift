@@ -181,7 +181,13 @@ let package = Package(
         .target(name: "HubClient", swiftSettings: settings),
         .target(
             name: "HubHTTP",
-            dependencies: ["HubCore", .product(name: "HTTPTypes", package: "swift-http-types", condition: admin)],
+            dependencies: [
+                "HubCore",
+                .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
+                .product(name: "HummingbirdCore", package: "hummingbird", condition: admin),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+            ],
             swiftSettings: settings),
         .target(
             name: "HubGateway",
@@ -337,6 +343,7 @@ let package = Package(
                 .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             exclude: ["cases.json", "cases.mjs", "Written-611ed88a"], swiftSettings: settings),

@@ -75,7 +75,14 @@ let package = Package(
             swiftSettings: settings),
         .target(name: "HubClient", swiftSettings: settings),
         .target(
-            name: "HubHTTP", dependencies: ["HubCore", .product(name: "HTTPTypes", package: "swift-http-types")],
+            name: "HubHTTP",
+            dependencies: [
+                "HubCore",
+                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "HummingbirdCore", package: "hummingbird"),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+            ],
             swiftSettings: settings),
         .target(
             name: "HubGateway",

@@ -119,7 +119,8 @@ struct Site: Sendable {
             try expose(cluster.hub, through: gateway) { user, _ in !banned.value.contains(user.id) }
             let logger = Logger(label: "site") { _ in SwiftLogNoOpLogHandler() }
             let application = Application(
-                router: router, configuration: .init(address: .hostname("127.0.0.1", port: 0)),
+                router: router, server: .http1WithSafeShutdown(),
+                configuration: .init(address: .hostname("127.0.0.1", port: 0)),
                 onServerRunning: { channel in port.change { $0 = channel.localAddress?.port ?? 0 } }, logger: logger)
             let group = ServiceGroup(services: [application], logger: logger)
             async let served: Void = group.run()

@@ -99,7 +99,10 @@ struct RepositoryTests {
                 ]
             ),
             ("HubClient", ["Foundation", "Observation"]),
-            ("HubHTTP", ["HubCore", "Foundation", "HTTPTypes", "Synchronization"]),
+            (
+                "HubHTTP",
+                ["HubCore", "Foundation", "HTTPTypes", "HummingbirdCore", "Logging", "NIOCore", "Synchronization"]
+            ),
             (
                 "HubGateway",
                 [

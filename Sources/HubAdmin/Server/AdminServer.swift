@@ -2,6 +2,7 @@
 
 internal import Foundation
 internal import HTTPTypes
+internal import HubHTTP
 internal import Hummingbird
 internal import HummingbirdCore
 internal import HummingbirdTLS
@@ -92,13 +93,13 @@ struct AdminServer: Sendable {
 
     private func channel() throws(HubError) -> HTTPServerBuilder {
         let idle = IdleConnections(limit: AdminLimits.idleConnections)
-        let plain = HTTPServerBuilder.http1(
-            configuration: HTTP1Channel.Configuration(
-                additionalChannelHandlers: [RequestTimer(limit: AdminLimits.bodyTime), IdleWatch(idle)],
-                idleTimeout: .seconds(AdminLimits.idleSeconds),
-                httpDecoderConfiguration: .init(
-                    maxHeaderFieldSize: AdminLimits.headerBytes, maxHeaderListSize: AdminLimits.headerBytes,
-                    maxHeaderFieldCount: AdminLimits.headers)))
+        let settings = HTTP1Channel.Configuration(
+            additionalChannelHandlers: [RequestTimer(limit: AdminLimits.bodyTime), IdleWatch(idle)],
+            idleTimeout: .seconds(AdminLimits.idleSeconds),
+            httpDecoderConfiguration: .init(
+                maxHeaderFieldSize: AdminLimits.headerBytes, maxHeaderListSize: AdminLimits.headerBytes,
+                maxHeaderFieldCount: AdminLimits.headers))
+        let plain = HTTPServerBuilder { ClosingChannel(HTTP1Channel(responder: $0, configuration: settings)) }
         guard let tls else { return plain }
         do {
             return try .tls(plain, tlsConfiguration: try ServedCertificate(tls, log: node.log).settings)

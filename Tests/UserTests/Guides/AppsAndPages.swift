@@ -65,7 +65,7 @@ enum AppsGuide {
     static func serve(_ router: Router<BasicRequestContext>, beside node: Node) async throws {
         // Doc: AppsAndPages.md
         node.contain()
-        try await Application(router: router, services: [node]).runService()
+        try await Application(router: router, server: .http1WithSafeShutdown(), services: [node]).runService()
         // Doc: end
     }
 

@@ -37,4 +37,6 @@ try lots.expose(Auctions.standing, allow: { _, _ in true }) { try await $0.look(
 
 let address = BindAddress.hostname("127.0.0.1", port: port + 1_000)
 node.contain()
-try await Application(router: router, configuration: .init(address: address), services: [node]).runService()
+try await Application(
+    router: router, server: .http1WithSafeShutdown(), configuration: .init(address: address), services: [node]
+).runService()

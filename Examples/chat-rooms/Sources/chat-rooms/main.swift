@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import HubGateway
 import Hummingbird
 import Logging
 import ProcessHub
@@ -25,7 +26,8 @@ var services: [any Service] = [node]
 if let door = gateways[name] {
     services.append(
         Application(
-            router: try routes(to: hub), configuration: .init(address: .hostname("127.0.0.1", port: door))))
+            router: try routes(to: hub), server: .http1WithSafeShutdown(),
+            configuration: .init(address: .hostname("127.0.0.1", port: door))))
 }
 let group = ServiceGroup(
     services: services, gracefulShutdownSignals: [.sigterm, .sigint], logger: Logger(label: name))

@@ -8,6 +8,7 @@ func makeServer(for hub: Hub) async throws -> some ApplicationProtocol {
     let settings = try Settings()
     return Application(
         router: try await makeRouter(for: hub, tokens: Tokens(secret: settings.secret)),
+        server: .http1WithSafeShutdown(),
         configuration: .init(address: .hostname(settings.host, port: settings.port)))
 }
 
