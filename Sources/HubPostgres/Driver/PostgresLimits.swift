@@ -18,8 +18,9 @@ enum PostgresLimits {
     static let searchPauseSeconds = 2.0
     /// After how long an unused connection is closed, unless it is the last.
     static let idleSeconds = 60.0
-    /// After how long TCP probes a quiet connection, which also keeps a firewall from forgetting it.
-    static let keepaliveSeconds = 60
+    /// After how long TCP probes a quiet connection, and after how long without any answer it gives the connection up.
+    /// A statement that waits for a lost one can then be repeated well within the 10 s in which entities are back.
+    static let keepaliveSeconds = (quiet: 2, lost: 6)
     /// How long a pool makes do with the connections that it has, after it failed to open another.
     static let refusalSeconds = 1.0
     /// How long a server may take to cancel a statement, or to answer one that does nothing.

@@ -26,12 +26,15 @@
 
         init(to address: ConnectionString, hosts: HostList = HostList()) throws(PostgresFailure) {
             // The connection string overrides the settings before it. A standby would answer with old states.
+            let (quiet, lost) = PostgresLimits.keepaliveSeconds
             var settings = [
                 ("connect_timeout", "\(PostgresLimits.connectSeconds)"), ("fallback_application_name", "process-hub"),
-                ("target_session_attrs", "read-write"), ("keepalives_idle", "\(PostgresLimits.keepaliveSeconds)"),
-                ("dbname", address.text),
+                ("target_session_attrs", "read-write"), ("keepalives_idle", "\(quiet)"), ("keepalives_interval", "1"),
+                ("keepalives_count", "\(lost - quiet)"),
             ]
-            settings += hosts.settings
+            // TCP does not probe while it has data that is not acknowledged.
+            if PQlibVersion() >= 120_000 { settings.append(("tcp_user_timeout", "\(lost * 1_000)")) }
+            settings += [("dbname", address.text)] + hosts.settings
             let (keys, values) = (settings.map { strdup($0.0) }, settings.map { strdup($0.1) })
             defer { for text in keys + values { free(text) } }
             let constant = { (texts: [UnsafeMutablePointer<CChar>?]) in texts.map { UnsafePointer($0) } + [nil] }
