@@ -851,6 +851,7 @@ paths:
                   hubs: {type: array, items: {type: string}}
                   restoring: {type: array, items: {type: string}, description: Those that a restore has closed}
                   cluster: {type: string}
+                  withTransactions: {type: array, items: {type: string}, description: Those that allow transactions}
         default: {$ref: "#/components/responses/Fault"}
   /v1/backup/page:
     parameters:

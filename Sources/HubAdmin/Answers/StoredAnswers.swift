@@ -53,6 +53,8 @@ package struct StoresAnswer: Codable, Sendable {
     /// Those that a restore has closed; an earlier release does not say.
     package var restoring: [String]?
     package var cluster: String?
+    /// Those that allow transactions; an earlier release does not say.
+    package var withTransactions: [String]?
 }
 
 package struct HoldAnswer: Codable, Sendable {

@@ -112,7 +112,8 @@ struct BackupRoutes: Sendable {
                 return .json(
                     StoresAnswer(
                         hubs: stored.map(\.id.rawValue), restoring: restoring.map(\.id.rawValue),
-                        cluster: hubs.node.clusterName.rawValue))
+                        cluster: hubs.node.clusterName.rawValue,
+                        withTransactions: stored.filter(\.allowsTransactions).map(\.id.rawValue)))
             },
             .post("/v1/backup/page", query: ["hub"]) { request in
                 let (hub, last) = (try hub(of: request), try await request.body(Page.self).after.map { ChildID($0) })

@@ -62,6 +62,8 @@ extension Hub {
     package func awaitsRestore(of child: ChildID) -> Bool { runtime.deliveries.restoreStatus.phase(of: child) != .open }
 
     /// The hub, as the HTTP API offers it to a backup elsewhere.
+    package var allowsTransactions: Bool { runtime.durability.settings.allowsTransactions }
+
     package var backupSite: some BackupSite { OwnHub(hub: self) }
 }
 
@@ -81,6 +83,8 @@ private struct OwnHub: BackupSite {
     func pauseDeliveries(_ step: PauseStep, of _: HubID, for backup: UInt64) async throws {
         try await hub.runtime.pauseDeliveries(step, for: backup)
     }
+
+    func allowsTransactions(_: HubID) -> Bool { hub.allowsTransactions }
 
     func close(_: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
         try await hub.runtime.close(for: restore, options)

@@ -10,6 +10,7 @@ package protocol BackupSite: Sendable {
     func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage
     func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID]
     func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws
+    func allowsTransactions(_ hub: HubID) async throws -> Bool
     /// Keeps callers and senders out.
     func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing
     /// Compares processes with those that the hub has.

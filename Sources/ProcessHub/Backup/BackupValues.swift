@@ -34,6 +34,9 @@ public struct RestoreOptions: Hashable, Sendable {
     /// Whether to stop the processes that the backup lacks too, after setting their states aside. Declared children
     /// stay. It needs ``Existing/overwrite``, and cannot be combined with ``only`` or ``ids``.
     public var removesOthers: Bool
+    /// Whether to restore only some processes of a hub with transactions, although that can leave half of one. Such a
+    /// hub needs it with ``only``, ``ids`` and ``Existing/keep``.
+    public var force = false
 
     /// Creates options; by default, all processes are restored, and none of them may exist.
     public init(existing: Existing = .refuse, only: ChildID? = nil, removesOthers: Bool = false) {

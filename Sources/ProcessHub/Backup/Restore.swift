@@ -118,6 +118,10 @@ final class Restore {
         // Also fails for a hub that is missing or has no store.
         for (name, examples) in kinds.sorted(by: { $0.key < $1.key }) {
             try await take(.check, examples.values.sorted { $0.child.id < $1.child.id }, in: name)
+            if wanted != nil || options.existing == .keep, !options.force, try await site.allowsTransactions(name) {
+                let why = "hub \(name) has transactions, and to restore only some of its entities can leave half of one"
+                throw HubError(.refused, why + ": restore all, or check and then force it", outcome: .notExecuted)
+            }
         }
         return options.removesOthers ? sends.wholeHubs.sorted() : kinds.keys.sorted()
     }

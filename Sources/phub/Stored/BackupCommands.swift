@@ -58,6 +58,8 @@ struct RestoreCommand: AsyncParsableCommand {
     @Flag(help: "Leaves processes that exist as they are. Use it to go on after an interruption.") var keepExisting =
         false
     @Flag(help: "With --overwrite: also stops the processes that the backup lacks.") var removeOthers = false
+    @Flag(help: "Allows --id or --keep-existing in a hub with transactions, which can leave half of one.") var force =
+        false
     @Flag(help: "Gives up an unfinished restore and lets callers in. Nothing is undone.") var cancel = false
     @OptionGroup var admin: AdminOptions
 
@@ -66,7 +68,7 @@ struct RestoreCommand: AsyncParsableCommand {
         if removeOthers, !overwrite || !id.isEmpty {
             throw ValidationError("--remove-others needs --overwrite, and cannot be combined with --id")
         }
-        if cancel, file != nil || !id.isEmpty || overwrite || keepExisting || dryRun {
+        if cancel, file != nil || !id.isEmpty || overwrite || keepExisting || dryRun || force {
             throw ValidationError("--cancel takes no file, and no option of a restore but --hub")
         }
         if !cancel, file == nil { throw ValidationError("Missing expected argument '<file>'") }
@@ -141,12 +143,13 @@ struct RestoreCommand: AsyncParsableCommand {
         guard let file else { return try await cancelAll() }
         let site = RemoteHubs(client: try admin.client())
         let existing: RestoreOptions.Existing = overwrite ? .overwrite : keepExisting ? .keep : .refuse
-        let options =
+        var chosen =
             id.isEmpty
             ? RestoreOptions(existing: existing, removesOthers: removeOthers)
             : RestoreOptions(existing: existing, ids: Set(id.map { ChildID($0) }))
+        chosen.force = force
         defer { site.warnIfClosed() }
-        try await Interrupts.ending {
+        try await Interrupts.ending { [options = chosen] in
             let source = try await source(file, options)
             if dryRun { return try await preview(source, site, options) }
             do {

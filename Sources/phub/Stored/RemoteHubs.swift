@@ -74,6 +74,10 @@ final class RemoteHubs: BackupSite {
         }
     }
 
+    func allowsTransactions(_ hub: HubID) async throws -> Bool {
+        try await client.ask(StoresAnswer.self, .GET, ["v1", "backup"]).withTransactions?.contains(hub.rawValue) == true
+    }
+
     func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
         let ids = options.chosen?.sorted() ?? []
         var body = ["restore": json(restore), "only": json(ids.first), "removesOthers": .bool(options.removesOthers)]

@@ -42,6 +42,8 @@ struct WatchedSite: BackupSite {
         try await site.pauseDeliveries(step, of: hub, for: backup)
     }
 
+    func allowsTransactions(_ hub: HubID) async throws -> Bool { try await site.allowsTransactions(hub) }
+
     func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
         try await before("close")
         return leavesOpen ? Closing(wasClosed: false) : try await site.close(hub, for: restore, options)
