@@ -44,6 +44,41 @@
             }
         }
 
+        distributed actor Sheet: Entity {
+            struct State: Codable { var title = "", text = "" }
+            static var fields: [Field<State>] { [Field("title", \.title)] }
+            var state = State()
+
+            distributed func write(_ title: String, bytes: Int) {
+                state = State(title: title, text: String(repeating: "t", count: bytes))
+            }
+        }
+
+        @Test("one large state among many matches fails no query", .needs(.fullRun))
+        func largeState() async throws {
+            let address = try await TestDatabase().address
+            try await withTestCluster(nodes: 1, options: .init(callDeadline: .seconds(600))) {
+                $0.processes = [Sheet.self]
+                $0.store = .postgres(address)
+                $0.allowsTransactions = true
+            } body: { cluster in
+                // The index has only the beginning of such a title, so the query must read the states.
+                let (hub, title) = (cluster.hub, String(repeating: "t", count: 1_000))
+                try await withThrowingDiscardingTaskGroup { group in
+                    for first in 0..<30 {
+                        group.addTask {
+                            for number in stride(from: first, to: 2_100, by: 30) {
+                                try await hub[Sheet.self, "\(number)"].write(title, bytes: number == 3 ? 20_000 : 1)
+                            }
+                        }
+                    }
+                }
+                let query = hub.query(Sheet.self).where(\.title == title).deadline(.seconds(600))
+                #expect(try await query.count() == 2_100)
+                #expect(try await query.limit(1).states().items.count == 1)
+            }
+        }
+
         private func transfer(in hub: Hub) async throws {
             for number in 0..<60 {
                 try await withIdempotencyKey("\(number)") {

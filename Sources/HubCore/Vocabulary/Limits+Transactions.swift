@@ -13,7 +13,7 @@ extension Limits {
     package static let transactionPause: ClosedRange<Duration> = .milliseconds(20) ... .milliseconds(200)
     /// The time between two repeats that a node lets overtake the calls of their next entities.
     package static let overtakingPause: Duration = .milliseconds(20)
-    /// The matches of one search, if the store must return large states with them.
+    /// The large states that the store returns with the matches of one search.
     package static let largeMatches = 2_000
     /// The saves that it may take until the store has a long journal in pieces.
     package static let savesUntilCut = 2

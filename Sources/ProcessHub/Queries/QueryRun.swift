@@ -293,12 +293,13 @@ extension QueryRun {
 
     /// If not, the next search asks for states of any size.
     private mutating func hasAllStates(_ found: Found) throws(HubError) -> Bool {
-        let matches = found.answer.matches
-        guard readsOneInstant, !needsLargeStates,
-            matches.contains(where: { $0.state.isEmpty && (wantsStates || found.plan.needsState(at: $0.place)) })
-        else { return true }
-        guard matches.count <= Limits.largeMatches else {
-            let why = "a hub with transactions reads a page at one instant, and \(matches.count) states are too many"
+        guard readsOneInstant, !needsLargeStates else { return true }
+        let large = found.answer.matches.count {
+            $0.state.isEmpty && (wantsStates || found.plan.needsState(at: $0.place))
+        }
+        if large == 0 { return true }
+        guard large <= Limits.largeMatches else {
+            let why = "a hub with transactions reads a page at one instant, and \(large) large states are too many"
             throw failure(.tooLarge, why + ": add a condition, or lower the limit")
         }
         needsLargeStates = true
