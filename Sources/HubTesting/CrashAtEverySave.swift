@@ -5,7 +5,7 @@ public import ProcessHub
 internal import Synchronization
 
 /// Runs a test once without a fault, and then twice for each save that it has made: the process's node crashes just
-/// before that save, and just after it.
+/// before that save, and just after it. A save that takes several writes gets a third run, with a crash between them.
 ///
 /// `test` makes its fakes and calls `withTestCluster`, so that each run begins anew. The crashed node restarts at once,
 /// and the test's calls go on or fail as they would in production.
@@ -58,6 +58,7 @@ public func withCrashAtEverySave(
 public struct CrashStep: Hashable, Sendable, CustomStringConvertible {
     /// Whether the save has reached the store or a replica. In both cases its node has not acted on it.
     public let isAfter: Bool
+    private var isDuring = false
     /// Which of the process's saves it is, from 1.
     public let save: Int
     /// The process that saves; for an entity, its reference's `id.child`.
@@ -71,6 +72,11 @@ public struct CrashStep: Hashable, Sendable, CustomStringConvertible {
         CrashStep(isAfter: false, save: save, process: process)
     }
 
+    /// The store has the process's due time or a part of its journal, and the state that needs them is lost.
+    public static func during(save: Int, of process: ChildID) -> CrashStep {
+        CrashStep(isAfter: false, isDuring: true, save: save, process: process)
+    }
+
     /// The changes are saved, but no reply, send or activity has followed from them.
     public static func after(save: Int, of process: ChildID) -> CrashStep {
         CrashStep(isAfter: true, save: save, process: process)
@@ -78,7 +84,7 @@ public struct CrashStep: Hashable, Sendable, CustomStringConvertible {
 
     /// The step as Swift code, to pass as `only:`.
     public var description: String {
-        ".\(isAfter ? "after" : "before")(save: \(save), of: \(process.rawValue.debugDescription))"
+        ".\(isAfter ? "after" : isDuring ? "during" : "before")(save: \(save), of: \(process.rawValue.debugDescription))"
     }
 }
 

@@ -32,7 +32,12 @@ final class CrashRun: Sendable {
     func crashes(at save: Save) -> Bool {
         state.withLock { state in
             guard !state.hasCrashed else { return false }
-            if save.isAcknowledged {
+            if save.isHalf {
+                guard let count = state.counts[save.child] else { return false }
+                let half = CrashStep.during(save: count, of: save.child)
+                if !state.steps.contains(half) { state.steps.append(half) }
+                state.hasCrashed = step == half
+            } else if save.isAcknowledged {
                 state.hasCrashed =
                     state.awaited.map { $0.child == save.child && $0.epoch == save.epoch && $0.number <= save.number }
                     ?? false

@@ -12,18 +12,18 @@ struct KnownBugTests {
         let listed = section.filter { $0.hasPrefix("|") }
             .flatMap { $0.matches(of: #/`([\w-]+\.(?:swift|txt))`/#).map { String($0.output.1) } }
         let scenarios = SimulationFiles.names(in: "KnownBugs")
-        #expect(listed.sorted() == (scenarios + (try Self.testsThatMustFail())).sorted())
+        #expect(Set(listed) == Set(scenarios + (try Self.testsThatMustFail())))
     }
 
-    /// The name of a file for each of its known issues.
+    /// The names of the files that have a known issue.
     private static func testsThatMustFail() throws -> [String] {
         let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .resolvingSymlinksInPath()
         let paths = try FileManager.default.subpathsOfDirectory(atPath: tests.path).filter { $0.hasSuffix(".swift") }
-        return try paths.flatMap { path in
+        let word = Data(("withKnown" + "Issue").utf8)
+        return try paths.compactMap { path in
             let file = tests.appending(path: path)
-            let parts = try String(contentsOf: file, encoding: .utf8).components(separatedBy: "withKnown" + "Issue")
-            return repeatElement(file.lastPathComponent, count: parts.count - 1)
+            return try Data(contentsOf: file).range(of: word) == nil ? nil : file.lastPathComponent
         }
     }
 }

@@ -21,6 +21,17 @@ struct ScenarioTests {
         await Task.yield()
     }
 
+    private final class Starving: Meddler {
+        var queuesResentCallsLast: Bool { true }
+    }
+
+    @Test("with any seed, moves starve a call only if it loses its place", .needs(.fullRun), arguments: 1...5)
+    func starving(seed: Int) throws {
+        let script = try Script(SimulationFiles.scenario("moves-starve-call.txt") + "seed \(seed)\n")
+        #expect(Simulation.run(script.plan, steps: script.steps).violation == nil)
+        #expect(Simulation.run(script.plan, steps: script.steps, meddler: Starving()).violation?.rule == .unserved)
+    }
+
     @Test("the required membership scenarios exist")
     func completeness() {
         let needed = [
@@ -113,7 +124,7 @@ struct ScenarioTests {
         #expect(try Scenario.plan(of: plan.scenario) == plan)
     }
 
-    /// After the world has worked for a while, one hub's machine hears nothing more, not even of its own calls.
+    /// After the world has worked for a while, one node's hubs hear nothing more from the others.
     private final class Deafness: Meddler {
         private var first: Instant?
 
@@ -122,7 +133,7 @@ struct ScenarioTests {
             into effects: inout [HubEffect]
         ) {
             if seat == 0, first == nil { first = now }
-            if seat == 0, let first, first.duration(to: now) > .seconds(5) { return }
+            if seat == 0, case .received = event, let first, first.duration(to: now) > .seconds(4) { return }
             machine.handle(event, at: now, into: &effects)
         }
     }
@@ -130,10 +141,10 @@ struct ScenarioTests {
     @Test(
         "the scenario of a failing seed fails in the same way", .needs(.fullRun), arguments: [nil] + Profile.allCases)
     func sameFailure(profile: Profile?) async throws {
-        let plan = Campaign(nodes: 3...3, duration: .seconds(20), profile: profile).plan(of: 1)
+        let plan = Campaign(nodes: 3...3, duration: .seconds(8), profile: profile).plan(of: 1)
         let drawn = Simulation.run(plan, meddler: Deafness())
         let written = Simulation.run(try Script(plan.scenario).plan, meddler: Deafness())
-        #expect(written.violation == (try #require(drawn.violation)))
+        #expect(drawn.violation != nil && written.violation == drawn.violation)
         #expect(written.traceHash == drawn.traceHash)
         await Task.yield()
     }

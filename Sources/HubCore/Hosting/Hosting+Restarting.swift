@@ -19,10 +19,7 @@ extension Hosting {
 
     mutating func restart(_ place: UInt32, because cause: ActivationCause = .restart, _ hub: inout HubContext) {
         if isBanned(place, &hub) { return }
-        // Under a new epoch the child would pass for a later process, and outlast a stop on the side that serves.
-        if hub.isPartitioned, hub.settings.sharesStore, cause == .restart {
-            return rest(place, until: hub.now.advanced(by: Limits.restartWithoutQuorum), &hub)
-        }
+        if let child = children[place] { hub.registry.noteRestart(of: child.slot.slot, after: child.epoch) }
         let epoch = hub.registry.mintEpoch(at: hub.now)
         children.change(place) { child in
             child.take(unfenced: epoch)

@@ -126,6 +126,8 @@ package struct InstanceState: Sendable {
     package private(set) var isStopAsked = false
     /// Its record has kept a stop request, because it owes something.
     private var wasStopPostponed = false
+    /// That stop became due when its state had left for a move. It is the target's, unless the move fails.
+    private var isStopLeftToTarget = false
     /// `false` in the `terminate` of one that never owned its child or state. A database must refuse its writes.
     package private(set) var ownsEpoch = true
     /// It was made for a move, and has not served.
@@ -146,6 +148,8 @@ package struct InstanceState: Sendable {
     package var isPaused: Bool { !pauses.isEmpty }
     /// Whether a move or a suspension keeps the body from running.
     package var isBodyBarred: Bool { gate.isSuspended || pauses.contains { $0.barsBody } }
+    /// Whether it moves or ends, so that a state which is taken may be its last.
+    package var isHandingOver: Bool { phase >= .ending || pauses.contains(where: \.isMove) }
     package var isBodyRunning: Bool { body == .runs || body == .cancelled }
     package var end: InstanceEnd? { if case .end(let end) = note { end } else { nil } }
     private var isQuiet: Bool { gate.runningCount == 0 && !isBodyRunning }
@@ -182,6 +186,10 @@ package struct InstanceState: Sendable {
         if case .timePassed = event { timer = Instant(nanoseconds: .min) }  // It is used up.
         if exchange(&isDozing, with: false) { begin(InstanceEnd(reason: .idle, exit: .normal, hasDozed: true), &step) }
         apply(event, &step)
+        if isStopLeftToTarget, !isHandingOver {
+            isStopLeftToTarget = false
+            stopAsked(isPostponed: false, &step)
+        }
         while !pauses.isEmpty, proceed(&step) {}
         if pauses.isEmpty { pauses = [] }  // An idle instance keeps no storage.
         steerGateAndBody(&step)
@@ -593,6 +601,12 @@ extension InstanceState {
         // The request is saved with the last state, and the next instance follows it. Or else both are lost.
         if isPostponed == true, awaitsLastState(step) { return }
         if phase == .ending, wasStopPostponed || end?.stop != nil { return }
+        // The target's fence would shut out the save of the stop, and the id would wait for that in vain.
+        if wasStopPostponed, isPostponed == false, let move = pauses.first, move.isMove, case .over = move.stage {
+            isStopAsked = false
+            isStopLeftToTarget = true
+            return
+        }
         isStopAsked = true
         guard phase == .serving else { return }
         guard let isPostponed else { return step.effects += [.refuse(gate.retire(), .notHere), .postponeStop] }

@@ -50,6 +50,8 @@ struct Courier: Sendable {
     /// The attempts that follow a miss. They get half of the places, because each may last its whole deadline.
     var retries: Set<SendID> = []
     var attempts: Set<SendID> = []
+    /// The sends that were given up, and of which the hook is being told.
+    var reports: [[KeptSend]] = []
     /// The inherited sends that no other instance has run.
     var untried: Set<SendID> = []
     /// The first commit that has all inherited sends.
@@ -65,7 +67,11 @@ struct Courier: Sendable {
     init() {}
 
     /// Attempts that are under way end without effect.
-    init(after old: Courier) { (lastNumber, underWay) = (old.lastNumber, old.underWay) }
+    init(after old: Courier) {
+        lastNumber = old.lastNumber
+        underWay = old.underWay
+        reports = old.reports
+    }
 
     /// A receiver that stays out of reach is not work that ends by itself.
     var isWorking: Bool { underWay > 0 || !ready.isEmpty || lanes.values.contains { $0.strangers > 0 } }
@@ -215,8 +221,11 @@ extension Agenda {
         }
         var all = [send] + (state.sends[send.receiver] ?? []).dropFirst().prefix { $0.abandoned != nil }
         if !callsBack { for index in all.indices { all[index].then = nil } }
+        courier.reports.append(all)
         step.abandoned.append(all)
     }
+
+    package var isReporting: Bool { !courier.reports.isEmpty }
 
     package var tellsToForget: Bool { courier.tellsToForget && !settings.isHeir }
 
@@ -323,10 +332,37 @@ extension Agenda {
         }
     }
 
+    /// Call this before the hook is told. A successor would tell it again, unless the state that it gets has the report.
+    ///
+    /// - Parameter isHandingOver: the instance's last state may have been taken.
+    /// - Returns: whether to tell the hook, and then call ``reported(_:at:)``. Otherwise the report comes again later.
+    package mutating func beginsReport(of sends: [KeptSend], isHandingOver: Bool, at now: Instant) -> Bool {
+        guard isHandingOver, let first = sends.first, removeReport(of: sends) else { return true }
+        courier.underWay -= 1
+        courier.paused.add(first.receiver, at: now.advanced(by: Limits.sendPause.lowerBound))
+        return false
+    }
+
+    /// Call this before the last state of an instance is taken. Its end cannot wait for the hook, which may call the
+    /// process, so the reports that are under way count as made.
+    ///
+    /// - Returns: what to pass to ``reported(_:at:)`` now. Their drivers' calls then change nothing.
+    package mutating func takeReports() -> [[KeptSend]] {
+        courier.underWay += courier.reports.count
+        return exchange(&courier.reports, with: [])
+    }
+
+    private mutating func removeReport(of sends: [KeptSend]) -> Bool {
+        guard let place = courier.reports.firstIndex(where: { $0.first?.id == sends.first?.id }) else { return false }
+        courier.reports.remove(at: place)
+        return true
+    }
+
     /// - Returns: the dead letters among them, which the caller must pass to ``send(_:to:)`` before anything else.
     @discardableResult
     package mutating func reported(_ sends: [KeptSend], at wall: WallTime) -> [KeptSend] {
         courier.underWay -= 1
+        _ = removeReport(of: sends)
         if ending.isFrozen { return [] }
         var (letters, lane) = ([KeptSend](), Receiver?.none)
         for send in sends where state.sends[send.receiver]?.first?.id == send.id {

@@ -13,6 +13,20 @@ package struct SystemTarget: Equatable, Sendable {
     }
 }
 
+/// The keys that a stop from outside leaves to the heir. A process that stops itself leaves all.
+package enum LeftKeys: Sendable {
+    case none
+    /// A transaction has changed other entities too, and only its first remembers the key. The digests stay as well,
+    /// because they do not show whose they are.
+    case ofTransactions
+    case all
+
+    /// - Parameter isAsked: see ``StopOptions/leavesKeys``.
+    package init(isAsked: Bool, hasTransactions: Bool) {
+        self = isAsked ? .all : hasTransactions ? .ofTransactions : .none
+    }
+}
+
 /// How far an instance's record is with its stop.
 struct RecordEnding: Sendable {
     /// `nil` in a hub that cannot run system processes.
@@ -71,14 +85,14 @@ extension Agenda {
     }
 
     /// Call this before the state with the stop entry is taken.
-    package mutating func freeze(for heir: SystemTarget?, leavesKeys: Bool) {
+    package mutating func freeze(for heir: SystemTarget?, leaving keys: LeftKeys) {
         (ending.heir, ending.isFrozen) = (heir, heir != nil)
-        for change in state.stopEntry(leavesKeys: leavesKeys) { apply(change) }
+        for change in state.stopEntry(leaving: keys) { apply(change) }
     }
 
     /// Takes out what goes to the heir.
     ///
-    /// - Parameter heir: `nil` for that of ``freeze(for:leavesKeys:)``.
+    /// - Parameter heir: `nil` for that of ``freeze(for:leaving:)``.
     package mutating func takeDebts(for heir: SystemTarget? = nil, at wall: WallTime) -> (SystemTarget, [RecordChange])?
     {
         guard let heir = heir ?? ending.heir else { return nil }
@@ -195,12 +209,17 @@ extension LibraryState {
     fileprivate var callBacks: [KeptTimer] { timerOrder.reversed().filter(CallBack.isTimer).compactMap { timers[$0] } }
 
     /// The changes that make this the last state of a stopped process.
-    ///
-    /// - Parameter leavesKeys: whether a stop from outside keeps the keys.
-    package func stopEntry(leavesKeys: Bool) -> [RecordChange] {
+    package func stopEntry(leaving left: LeftKeys) -> [RecordChange] {
         if hasLeftSends { return [] }
-        if isStopAsked || leavesKeys { return [.sendsLeft] }
-        return [.keysForgotten(keys.count), .digests([], dropped: digests.count, horizon: 0), .sendsLeft]
+        switch isStopAsked ? .all : left {
+        case .all: return [.sendsLeft]
+        case .none: return [.keysForgotten(keys.count), .digests([], dropped: digests.count, horizon: 0), .sendsLeft]
+        case .ofTransactions:
+            let kept = keyOrder.filter(Once.mayBeOfTransaction).compactMap { name in
+                keys[name].map { RecordChange.key(name, $0) }
+            }
+            return [.keysForgotten(keys.count)] + kept + [.sendsLeft]
+        }
     }
 }
 

@@ -100,6 +100,23 @@ package struct KeyDigests: Equatable, Sendable {
 }
 
 extension Once {
+    private static let transactionSuffix = " (tx)"
+
+    /// The name under which a transaction's key is kept. A call beside the transaction may use the key too.
+    package static func name(ofTransactionKey key: String) -> String {
+        key.utf8.count + transactionSuffix.utf8.count <= Limits.nameBytes ? key + transactionSuffix : key
+    }
+
+    /// - Parameter name: that of a kept key, which may end with a tab and its owner.
+    static func mayBeOfTransaction(_ name: String) -> Bool {
+        let suffix = transactionSuffix.utf8
+        let owned = name.utf8.lastIndex(of: UInt8(ascii: "\t")).map { name.utf8[..<$0] }
+        return [name.utf8[...], owned].contains { key in
+            guard let key else { return false }
+            return key.count + suffix.count > Limits.nameBytes || key.suffix(suffix.count).elementsEqual(suffix)
+        }
+    }
+
     /// The least urgency of such a call.
     package var urgency: Urgency {
         switch self {

@@ -2,7 +2,7 @@
 
 /// An entry of the index by which sleeping processes are woken: look at this child's state at this time.
 ///
-/// It is written before the state that needs it, and is only a hint. The state says whether anything is due.
+/// It is written with the state that needs it or before, and is only a hint. The state says whether anything is due.
 package struct WakeHint: Hashable, Sendable {
     package var child: ChildID
     /// Milliseconds since 1970.
@@ -20,7 +20,7 @@ package struct WakeHint: Hashable, Sendable {
     package static func time(of due: WallTime) -> UInt64 { (UInt64(max(0, due)) + 999_999) / 1_000_000 }
 
     package enum Verdict: Equatable, Sendable {
-        /// Its state has yet to be written.
+        /// Its state has yet to be written, and may never be.
         case keep
         /// With this version, so that a later state's hint for the same time stays.
         case remove(version: [UInt8])
@@ -34,14 +34,17 @@ package struct WakeHint: Hashable, Sendable {
     ///
     /// - Parameter stored: the child's state in the same store.
     package func verdict(on stored: FoundCopy?, at wall: WallTime) -> Verdict {
+        let due = stored?.child == nil ? nil : stored?.state.due
+        if let due, due <= wall { return .wake }
         guard let stored, !stored.version.lexicographicallyPrecedes(version) else {
+            // The hint may have overwritten the one that the stored state relies on.
+            if due != nil { return .keep }
             // A write that is repeated writes its hint again.
             let written = Epoch(bytes: version.prefix(16)).map { $0.stamp.time >> 16 } ?? 0
             let age = Duration.milliseconds(Self.time(of: wall) - min(Self.time(of: wall), max(time, written)))
             return age > Limits.strayHintTime && time > 0 ? .remove(version: version) : .keep
         }
-        guard stored.child != nil, let due = stored.state.due else { return .remove(version: stored.version) }
-        if due <= wall { return .wake }
+        guard let due else { return .remove(version: stored.version) }
         return .replace(by: WakeHint(child, time: Self.time(of: due), version: stored.version))
     }
 
@@ -93,6 +96,12 @@ package struct TimerIndex: Equatable, Sendable {
             isBehind = true
         }
         unwoken = UnwokenSleepers(among: members)
+    }
+
+    /// A ``HintSearch`` has added hints, whose times may be long past.
+    package mutating func hintsWereAdded() {
+        owedWholeSweeps = max(owedWholeSweeps, 2)  // One may be under way.
+        isBehind = true
     }
 
     /// The times that the next look covers. The clock may have been set back.

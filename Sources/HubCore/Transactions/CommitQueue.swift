@@ -15,6 +15,7 @@ package struct CommitQueue: Sendable {
     private var waiting: [Entry] = []
     /// When each batch under way began, by its first ticket.
     private var underWay: [Ticket: Instant] = [:]
+    private var lastBatchTime = Duration.zero
 
     package init(isShared: Bool) { lanes = isShared ? Limits.commitLanes.count : 1 }
 
@@ -22,6 +23,12 @@ package struct CommitQueue: Sendable {
         lastTicket += 1
         waiting.append(Entry(ticket: lastTicket, rows: rows))
         return lastTicket
+    }
+
+    /// How long the store takes for a batch. It is zero while none is under way, so that a recovery gets noticed.
+    package func expectedWait(at now: Instant) -> Duration {
+        guard let latest = underWay.values.max() else { return .zero }
+        return underWay.count < lanes ? lastBatchTime : max(lastBatchTime, latest.duration(to: now))
     }
 
     /// When the next batch may overtake one that has not ended, as when that waits for a lock.
@@ -47,8 +54,12 @@ package struct CommitQueue: Sendable {
     /// A refusal proves nothing: a driver may have repeated the statement, and the first may have committed.
     ///
     /// - Parameter written: the entries that the store says it has written.
-    package mutating func ended(_ batch: [Entry], written: Set<Ticket>) -> [(ticket: Ticket, outcome: Outcome)] {
-        if let first = batch.first { underWay[first.ticket] = nil }
+    package mutating func ended(_ batch: [Entry], written: Set<Ticket>, at now: Instant) -> [(
+        ticket: Ticket, outcome: Outcome
+    )] {
+        if let began = batch.first.flatMap({ underWay.removeValue(forKey: $0.ticket) }) {
+            lastBatchTime = began.duration(to: now)
+        }
         return batch.map { ($0.ticket, written.contains($0.ticket) ? .executed : .unknown) }
     }
 

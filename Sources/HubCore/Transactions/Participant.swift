@@ -32,7 +32,10 @@ package struct Participant: Sendable {
     }
 
     let step: TransactionStep
+    /// That of its call of the next entity. To refuse that for the node's processor would waste what has been done.
     private let urgency: Urgency
+    /// An attempt that is to end a doubt is not.
+    let isRefusable: Bool
     let patience: Duration
     let began: Instant
     /// When the caller began the attempt; `nil` unless this is its first entity.
@@ -50,7 +53,8 @@ package struct Participant: Sendable {
     package init(_ step: TransactionStep, _ demand: Demand, patience: Duration, at now: Instant) {
         self.step = step
         self.patience = patience
-        urgency = max(demand.urgency(at: now), .delayed)
+        urgency = demand.isRefusable ? .begun : demand.urgency(at: now)
+        isRefusable = demand.urgency(at: now) != .background
         began = now
         calledAt = step.rows.isEmpty ? demand.deadline.advanced(by: .zero - step.time) : nil
         reachBy = min(demand.deadline, now.advanced(by: patience))
@@ -61,6 +65,9 @@ package struct Participant: Sendable {
     /// When its methods are cancelled, and it stops waiting for earlier saves. The entities before it still wait then,
     /// so they need no restart.
     package var readyBy: Instant { reachBy.advanced(by: patience / 2) }
+
+    /// The least time that its rows have for their commit.
+    var commitTime: Duration { patience * 0.9 }
 
     /// The error of an attempt that has taken too long here.
     package var late: HubError {
@@ -76,7 +83,7 @@ package struct Participant: Sendable {
         try next.checkSize()
         guard now < (next.parts.isEmpty ? readyBy : reachBy) else { throw late }
         outcome = .unknown
-        if next.parts.isEmpty { return .commit(next.rows, until: reachBy.advanced(by: patience * 0.9)) }
+        if next.parts.isEmpty { return .commit(next.rows, until: reachBy.advanced(by: commitTime)) }
         guard overtakes else { return .call(next, Demand(urgency, since: now, until: reachBy)) }
         return .call(next, Demand(.begun, since: now, until: reachBy, place: .byDeadline))
     }
@@ -96,14 +103,16 @@ package struct Participant: Sendable {
         }
     }
 
-    /// The code to pass back for that of the next entity. A step has less time than its caller, so a queue may refuse
-    /// it and take a call. Only the refusal of a repeat is final.
-    package func code(passingOn code: HubError.Code) -> HubError.Code {
-        code == .overloaded && !step.isRepeat ? .stale : code
-    }
-
     /// - Parameter outcome: what the ``CommitQueue`` says of the rows.
     package mutating func heard(fromStore outcome: Outcome) { self.outcome = outcome }
+}
+
+extension Demand {
+    /// That of a step at its entity's gate. A step passes its host's admission as work that has begun, but a mailbox
+    /// that is too long for it refuses it, unless it overtakes.
+    package func ofStepAtGate(since now: Instant) -> Demand {
+        urgency(at: now) == .begun && place == .last ? Demand(.delayed, since: now, until: deadline) : self
+    }
 }
 
 extension Gate {

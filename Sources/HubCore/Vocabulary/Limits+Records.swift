@@ -47,6 +47,10 @@ extension Limits {
     package static let pausedHints = 100_000
     /// How long a hint waits for its state.
     package static let strayHintTime: Duration = .seconds(86_400)
+    /// The time between a node's searches for missing hints, and how long that of a store with more states holds.
+    package static let hintSearch = (
+        pause: Duration.seconds(86_400), smallStore: 10_000, recordedFor: Duration.seconds(7 * 86_400)
+    )
 
     // MARK: Idempotency keys
 
@@ -114,8 +118,6 @@ extension Limits {
     package static let stopStep: Duration = .seconds(5)
     /// The pause between two such instances.
     package static let stopRetry: Duration = .milliseconds(250)
-    /// How often a child that is due to restart looks whether its node has its quorum back.
-    static let restartWithoutQuorum: Duration = .milliseconds(250)
     /// The state-only instances that a node starts at once. Their heirs need places among the parallel starts too.
     package static let parallelStops = parallelStarts / 2
     /// How long a request for a stop counts without being repeated. It is less than failure detection takes.

@@ -13,6 +13,8 @@ package struct RunResult: Sendable {
     package var coverage: Coverage
     /// `nil` in a world without time limits.
     package var delays: Delays?
+    /// In a world with steps: when the stores took each write, and from which seat.
+    var storeWrites: [(time: Time, seat: Int)]
 }
 
 package enum Simulation {
@@ -34,6 +36,6 @@ package enum Simulation {
         return RunResult(
             plan: plan, violation: world.violation, traceHash: world.traceHash, coreEvents: world.coreEvents,
             calls: world.callsEnded, operations: world.operationsEnded, simulated: world.now, coverage: world.coverage,
-            delays: world.hubs?.liveness?.delays)
+            delays: world.hubs?.liveness?.delays, storeWrites: world.hubs?.storeWrites ?? [])
     }
 }

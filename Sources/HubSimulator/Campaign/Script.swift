@@ -11,7 +11,7 @@ package struct Script: Sendable {
     package let isPlain: Bool
 
     private typealias Reason = ScenarioReader.Reason
-    private static let settings: [Substring] = ["setup", "idle", "leases", "rows"]
+    private static let settings: [Substring] = ["setup", "idle", "leases", "rows", "turns", "writes"]
     private static let mostSteps = 100_000
 
     package init(_ text: String) throws(Scenario.Fault) {
@@ -38,6 +38,10 @@ package struct Script: Sendable {
         switch words[0] {
         case "setup": try setUp(words[1])
         case "idle": plan.conditions.hubs.idle = .nanoseconds(try Self.span(words[1]))
+        case "writes":
+            guard words[1] == "unordered" else { throw Reason(text: "writes can only be unordered") }
+            plan.conditions.hubs.setup.storeWritesConditionally = false
+        case "turns": plan.conditions.hubs.turnTime = try Self.span(words[1])
         case "leases": plan.conditions.hubs.leaseTime = .nanoseconds(try Self.span(words[1]))
         default:
             guard let rows = UInt8(words[1]), rows > 1 else { throw Reason(text: "\(words[1]) is not 2 to 255") }
@@ -87,6 +91,7 @@ package struct Script: Sendable {
         for index in stride(from: 6, to: words.count, by: 2) {
             switch words[index] {
             case "to": step.target = String(words[index + 1])
+            case "in" where verb == .schedule: step.delay = try Self.span(words[index + 1])
             case "every": interval = try Self.span(words[index + 1])
             case "for": end = request.time + (try Self.span(words[index + 1]))
             default: throw Reason(text: "\(words[index]) is nothing to ask for")
@@ -95,13 +100,14 @@ package struct Script: Sendable {
         guard step.target.isEmpty != [.send, .pay, .move].contains(verb) else {
             throw Reason(text: "send, pay and move need a target, and no other step has one")
         }
-        guard plan.conditions.hubs.store == .shared || ![.erase, .backup, .restore].contains(verb) else {
+        guard plan.conditions.hubs.store == .shared || ![.erase, .backup, .restore, .transact].contains(verb) else {
             throw Reason(text: "\(verb) needs a setup with a shared store")
         }
         guard step.seat < plan.seats, verb != .move || Seats.seat(step.target[...]) ?? .max < plan.seats else {
             throw Reason(text: "no such node")
         }
         guard end <= plan.duration else { throw Reason(text: "that is after the scenario's end") }
+        if verb == .transact { plan.conditions.hubs.setup.allowsTransactions = true }
         while step.time < end {
             guard steps.count < Self.mostSteps else { throw Reason(text: "too much for one scenario") }
             steps.append(step)

@@ -177,13 +177,13 @@ extension HostedHub {
     }
 
     /// Sets a timer if the receiver is the instance's own child, and sends otherwise.
-    func owe(_ receiver: ChildID, in number: UInt64) {
+    func owe(_ receiver: ChildID, in number: UInt64, after delay: Time? = nil) {
         guard let child = instances[number]?.id.child, let state = instances[number]?.state else { return }
         let owed = world.calls.begin(receiver, of: self)
         let debt = OnceBook.Debt(hub: id, maker: child, increment: state, receiver: receiver, madeAt: world.now)
         world.once.add(debt, as: owed)
         let kept = KeptCall("owed", CallBook.bytes(of: owed))
-        let due = wall + storeChance.within(0...(.seconds(6)))
+        let due = wall + (delay ?? storeChance.within(0...(.seconds(6))))
         change(agendaOf: number) { agenda in
             if receiver == child { return try? agenda.schedule(KeptTimer("\(owed)", kept, at: due)) }
             return try? agenda.send(

@@ -75,10 +75,10 @@ extension HostedHub {
             case .wait?, nil: break
             }
             return instances[number]?.gate.arrive(
-                turn, from: .local(hint: .none), chain: [], demand: call.demand(at: now), at: now)
+                turn, from: .local(hint: .none), chain: [], demand: demandAtGate(of: call), at: now)
         }
         return instances[number]?.gate.arrive(
-            turn, from: .wire(request, call.mode), chain: [], demand: call.demand(at: now), at: now)
+            turn, from: .wire(request, call.mode), chain: [], demand: demandAtGate(of: call), at: now)
     }
 
     /// The refusal for a process that is not on this node.
@@ -98,11 +98,19 @@ extension HostedHub {
         }
     }
 
+    private func demandAtGate(of call: HeldCall) -> Demand {
+        var call = call
+        if world.meddler?.queuesResentCallsLast == true { call.isSentAgain = false }
+        let demand = call.demand(at: now)
+        return world.transactions.steps[call.waiter.number] == nil ? demand : demand.ofStepAtGate(since: now)
+    }
+
     private func run(_ turn: TurnID, _ waiter: CallWaiter, _ number: UInt64) {
         let longest: Time = .milliseconds(
             callChance.pick([20, 20, 20, 20, 200, callChance.below(20) == 0 ? 2_000 : 20]))
         // Where calls have a time limit, it is not the methods that use it up.
-        let time = callChance.within(0...(world.liveness == nil ? longest : longest / 20))
+        let drawn = callChance.within(0...(world.liveness == nil ? longest : longest / 20))
+        let time = world.plan.conditions.hubs.turnTime ?? drawn
         if let child = instances[number]?.id.child {
             world.calls.turnTimes[HubChild(hub: id, child: child), default: 0] += time
         }

@@ -38,11 +38,12 @@ extension HostedHub {
         if !instance.start.isStopped, world.liveness == nil, chance.below(8) == 0 {
             return .failure(.noState("it threw"))
         }
-        change(agendaOf: number) { $0.freeze(for: heir(of: instance.id.child), leavesKeys: leavesKeys) }
+        let keys = LeftKeys(isAsked: leavesKeys, hasTransactions: copying.allowsTransactions)
+        change(agendaOf: number) { $0.freeze(for: heir(of: instance.id.child), leaving: keys) }
         let state = instance.start.isStopped ? instance.start.state : instances[number]?.snapshot(at: now)
         return Result { () throws(SealFault) in
             guard let state else { throw .busy }
-            return try state.withStopEntry(leavesKeys: leavesKeys)
+            return try state.withStopEntry(leaving: keys)
         }
     }
 

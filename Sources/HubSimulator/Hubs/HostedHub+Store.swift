@@ -154,7 +154,12 @@ extension HostedHub {
     func write(_ batch: [StoreWrite], in lane: StoreLane, _ isKept: Bool, _ isAcknowledged: Bool) {
         var answers: [StoreKey: StoreAnswer] = [:]
         let mayTear = !isAcknowledged && world.plan.conditions.hubs.hasRecords
-        for write in batch where isKept && !(mayTear && storeChance.below(2) == 0) {
+        if world.isScripted { world.storeWrites.append((world.now, seat)) }
+        for write in batch where isKept {
+            if mayTear, storeChance.below(2) == 0 {
+                // PostgreSQL loses only the end of a write.
+                if copying.storeWritesConditionally { break } else { continue }
+            }
             answers[write.key] = world.authority.refuses(write) ? .refused : store.write(write)
             if case .piece = write.key { world.coverage.reach(.record(.piece)) }
             if write.replacesUpTo != nil { world.coverage.reach(.record(.offeredState)) }

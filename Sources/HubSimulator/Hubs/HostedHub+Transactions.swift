@@ -48,15 +48,40 @@ extension HostedHub {
             call(account, withNewKey: world.calls.begin(account, of: self))
         }
         for _ in 0...callChance.below(4) { makeTransaction() }
+        if callChance.below(2) == 0 { repeatTransaction() }
     }
 
     func makeTransaction() {
         let pool = callChance.below(2) == 0 ? TransactionBook.accounts : HubWorld.entities
         let children = Set((0..<callChance.pick([2, 2, 3])).map { _ in callChance.pick(pool) }).sorted()
+        let hasKey = callChance.below(3) > 0
+        transact(children, hasKey: hasKey, thrower: callChance.below(6) == 0 ? callChance.pick(children) : nil)
+    }
+
+    func transact(_ children: [ChildID], hasKey: Bool, thrower: ChildID? = nil) {
         let number = world.transactions.all.count
-        let key = callChance.below(3) == 0 ? nil : Once.key("t\(number)", fingerprint: 1, KeyTerms(born: wall))
-        let thrower = callChance.below(6) == 0 ? callChance.pick(children) : nil
+        let name = Once.name(ofTransactionKey: "t\(number)")
+        let key = hasKey ? Once.key(name, fingerprint: 1, KeyTerms(born: wall)) : nil
         world.transactions.all.append(TransactionBook.Transaction(children: children, key: key, thrower: thrower))
+        begin(transaction: number)
+    }
+
+    /// A client repeats a transaction with its key, whatever it has heard of it.
+    private func repeatTransaction() {
+        let keyed = world.transactions.all.indices.suffix(200).filter { world.transactions.all[$0].key != nil }
+        if !keyed.isEmpty { begin(transaction: callChance.pick(keyed)) }
+    }
+
+    /// Repeats the last transaction of these entities.
+    func retry(_ children: [ChildID]) {
+        if let number = world.transactions.all.lastIndex(where: { $0.children == children }) {
+            begin(transaction: number)
+        }
+    }
+
+    private func begin(transaction number: Int) {
+        let (children, key) = (world.transactions.all[number].children, world.transactions.all[number].key)
+        world.transactions.all[number].callers += 1
         let step = TransactionStep(children.map { TransactionStep.Part($0, kind: "any", start: nil, calls: []) })
         let deadline = now.advanced(by: Limits.callDeadline)
         let attempts = TransactionAttempts(step, hasKey: key != nil, deadline: deadline, seed: callChance.next())
@@ -121,8 +146,12 @@ extension HostedHub {
         let demand = Demand(.new, since: now, until: caller.deadline)
         var step = SimulatedStep(
             instance: number, turn: turn, caller: caller, transaction: transaction,
-            participant: Participant(arrived, demand, patience: Limits.transactionPatience, at: now))
-        do { try transactions.held.begin(&step.participant) } catch { return end(step, failing: error.code) }
+            participant: Participant(arrived, demand, patience: copying.transactionPatience, at: now))
+        do {
+            try transactions.held.begin(&step.participant, commitWait: transactions.queue.expectedWait(at: now))
+        } catch {
+            return end(step, failing: error.code)
+        }
         transactions.turns.insert(turn)
         runMethod(of: &step)
         if world.transactions.all[transaction].thrower == arrived.parts[0].child, storeChance.below(3) > 0 {
@@ -158,7 +187,9 @@ extension HostedHub {
             world.once.previousEvents[step.state] = log.count == 0 ? 0 : CallBook.state(in: log[log.count - 1].bytes)
             edits.append { $0.publish(bytes) }
         }
-        if !world.isClosing, storeChance.below(6) == 0 { edits.append(debt(of: child, in: step.state)) }
+        if !world.isClosing, world.isScripted || storeChance.below(6) == 0 {
+            edits.append(debt(of: child, in: step.state))
+        }
         for edit in edits { try? step.draft.add(edit, onlyAppends: true, over: record.writer.agenda) }
         step.stops = child.begins(with: "e") && !world.isClosing && storeChance.below(4) == 0
         if step.stops { world.lives.asksToStop(in: step.state, world.calls) }
@@ -194,7 +225,9 @@ extension HostedHub {
                 var reply: Participant.Reply = call.hasThrown ? .threw : .committed
                 if case .failed(let outcome) = end { reply = .failed(outcome) }
                 if let machine = call.machine { step.participant.heard(reply, to: machine) }
-                hub.end(step, failing: reply == .threw ? nil : step.participant.code(passingOn: call.code))
+                if reply == .threw { return hub.end(step, failing: nil) }
+                hub.end(
+                    step, failing: hub.transactions.held.code(passingOn: call.code, of: step.participant, at: hub.now))
             }
         case .commit(let rows, let end):
             let ticket = transactions.queue.add(rows)
@@ -272,7 +305,7 @@ extension HostedHub {
             return
         }
         if batch.count > 1 { world.coverage.reach(.record(.commitBatch)) }
-        var (time, succeeds) = storeTime(within: Limits.transactionPatience * 2)
+        var (time, succeeds) = storeTime(within: copying.transactionPatience * 2)
         let unanswered = Errand.resumes { _ = $0.commit(batch) }
         switch world.now < world.liveness?.faultsEnd ?? 0 && succeeds ? storeChance.below(10) : .max {
         case 0:
@@ -285,7 +318,8 @@ extension HostedHub {
         default: break
         }
         let answer = Errand.resumes { hub in
-            for (ticket, outcome) in hub.transactions.queue.ended(batch, written: succeeds ? hub.commit(batch) : []) {
+            let written = succeeds ? hub.commit(batch) : []
+            for (ticket, outcome) in hub.transactions.queue.ended(batch, written: written, at: hub.now) {
                 let isBelieved = succeeds && outcome != .executed && hub.world.meddler?.believesRefusals == true
                 hub.endCommit(ticket, as: isBelieved ? .notExecuted : outcome)
             }
@@ -303,6 +337,7 @@ extension HostedHub {
     /// - Returns: the entries that are written.
     private func commit(_ batch: [CommitQueue.Entry]) -> Set<Ticket> {
         var written: Set<Ticket> = []
+        if world.isScripted { world.storeWrites.append((world.now, seat)) }
         for entry in batch {
             let writes = entry.rows.flatMap { $0.writes(withFence: world.meddler?.commitsWithoutFences != true) }
             guard !writes.contains(where: world.authority.refuses), store.commit(writes) else {

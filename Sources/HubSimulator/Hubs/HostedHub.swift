@@ -128,9 +128,11 @@ final class HostedHub: MachineHolder {
         world.meddler?.change(&copying)
         (self.settings, self.copying, hasCopies) = (settings, copying, copying.hasReplicas || copying.store != .none)
         let isShared = world.plan.conditions.hubs.store == .shared
-        storePlan = StorePlan(isShared: isShared, marks: isShared ? WriteMarks(run: seed) : nil)
+        storePlan = StorePlan(
+            isShared: isShared, keepsOrder: copying.storeWritesConditionally,
+            marks: isShared ? WriteMarks(run: seed) : nil)
         storeChance = Chance.disks.stream(of: seed)
-        side = SideBook(settings.partition)
+        side = SideBook(world.plan.conditions.hubs.setup.partition)
         voter = SimulatedVoter(chance: Chance.sides.stream(of: seed))
         load = BatchLoad(nodes: world.plan.nodes)
         looksAtTimersFirst = world.meddler?.looksAtHubTimersFirst == true

@@ -81,6 +81,8 @@ final class HubWorld {
     @exclusivity(unchecked) private(set) var complaints: [(rule: Violation.Rule, seat: Int, text: String)] = []
     /// Whether users and methods do only what a scenario's steps say.
     @exclusivity(unchecked) var isScripted = false
+    /// When the stores took each write of such a world, and from which seat.
+    var storeWrites: [(time: Time, seat: Int)] = []
     var scriptedCalls: [Int: UserStep] = [:]
     @exclusivity(unchecked) private(set) var handled: UInt64 = 0
     @exclusivity(unchecked) var operationsEnded: UInt64 = 0

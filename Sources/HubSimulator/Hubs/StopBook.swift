@@ -87,12 +87,26 @@ struct StopBook {
             return effects[call] == nil ? nil : "was executed, and never saved"
         }
         if deadLetters[call] == .notExecuted, effects[call] != nil { return "was executed, and is said not to be" }
-        if let then, effects[then] == nil, !world.isMortal(debt.maker) { return "never calls back" }
+        if let then, effects[then] == nil, !world.isMortal(debt.maker), !world.hasStored(then, of: debt) {
+            return "never calls back"
+        }
         // Its receiver has refused it, and the call-back has said so.
         if world.idleCalls[call] != nil { return nil }
         // The call-back of a sender that has stopped is a dead letter itself.
         let isCalledBack = then.map { world.calls.wasExecuted($0) || deadLetters[$0] != nil } == true
         let isReported = deadLetters[call] != nil || (debt.isGivenUp && isCalledBack)
         return effects[call] != nil || isReported ? nil : "was saved, and neither delivered nor reported"
+    }
+}
+
+extension HubWorld {
+    /// Whether the shared store has the call-back of a send. Its node may have crashed before it heard of that save.
+    fileprivate func hasStored(_ call: Int, of debt: OnceBook.Debt) -> Bool {
+        guard let copy = stores.all(of: debt.hub).first?.state(of: debt.maker, at: 0), copy.hasState,
+            plan.conditions.hubs.store == .shared
+        else { return false }
+        var state = CallBook.state(of: copy.state)
+        while state > 0, calls.step(to: state).call != call { state = calls.step(to: state).before }
+        return state > 0
     }
 }

@@ -14,6 +14,8 @@ struct TransactionBook {
         var committed: [CallBook.State]?
         /// Its caller was told that it has no effect.
         var isDenied = false
+        /// How often it was asked for. A repeat that is refused says nothing of the others.
+        var callers = 0
     }
 
     /// Nobody follows these, so their methods need not publish, and the save after a commit can be put off.
@@ -38,10 +40,9 @@ struct TransactionBook {
         guard let number = made[states[0]], all[number].children == children,
             states.allSatisfy({ made[$0] == number })
         else { return hub.complain(.half, "the commit of \(children) is not one transaction") }
-        // A stop from outside erases the key.
-        if !StopBook.victims.contains(children[0]) {
-            if all[number].committed ?? states != states { hub.complain(.twice, "transaction \(number) commits twice") }
-            if all[number].isDenied { hub.complain(.outcome, "transaction \(number) commits, and was said not to") }
+        if all[number].committed ?? states != states { hub.complain(.twice, "transaction \(number) commits twice") }
+        if all[number].isDenied, all[number].callers == 1 {
+            hub.complain(.outcome, "transaction \(number) commits, and was said not to")
         }
         all[number].committed = states
         uncommitted.subtract(states)
@@ -65,7 +66,7 @@ struct TransactionBook {
     }
 
     mutating func ended(_ number: Int, as outcome: Outcome, on hub: HostedHub) {
-        guard outcome != .unknown, !StopBook.victims.contains(all[number].children[0]) else { return }
+        guard outcome == .executed || (outcome == .notExecuted && all[number].callers == 1) else { return }
         all[number].isDenied = outcome == .notExecuted
         guard all[number].isDenied != (all[number].committed == nil) else { return }
         hub.complain(.outcome, "transaction \(number) is falsely said to be \(outcome)")

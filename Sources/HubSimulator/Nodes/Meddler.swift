@@ -30,6 +30,8 @@ package protocol Meddler: AnyObject {
     func change(_ state: inout HandedState)
     /// Whether calls go on reaching an instance once its state was taken.
     var servesAfterSealing: Bool { get }
+    /// Whether a call that is sent again after a move waits behind the later ones.
+    var queuesResentCallsLast: Bool { get }
     /// Whether answers are sent before they are replicated.
     var answersBeforeCopies: Bool { get }
     /// Whether a call with a key, or a send, runs although the record knows it.
@@ -73,6 +75,7 @@ extension Meddler {
     package func change(_ event: DurabilityEvent) -> DurabilityEvent { event }
     package func change(_ state: inout HandedState) {}
     package var servesAfterSealing: Bool { false }
+    package var queuesResentCallsLast: Bool { false }
     package var answersBeforeCopies: Bool { false }
     package var ignoresRecords: Bool { false }
     package func drops(_ debt: RecordChange) -> Bool { false }

@@ -2,7 +2,9 @@
 
 /// What a scenario's user does on a node. A world with such steps has no random callers.
 package struct UserStep: Hashable, Sendable {
-    enum Verb: String { case call, command, schedule, send, perform, follow, stop, move, erase, pay, backup, restore }
+    enum Verb: String {
+        case call, command, schedule, send, perform, follow, stop, move, erase, pay, backup, restore, transact, retry
+    }
 
     var time: Time
     let seat: Int
@@ -10,4 +12,6 @@ package struct UserStep: Hashable, Sendable {
     let children: [String]
     /// The receiver of a send, or the node to move to.
     var target = ""
+    /// When the timer is due; `nil` for a random time.
+    var delay: Time?
 }

@@ -41,6 +41,8 @@ package struct HubConditions: Hashable, Sendable {
     package var losesDisks = false
     /// The idle time of all children; `nil` if none sleeps.
     package var idle: Duration?
+    /// How long each method takes; `nil` if that varies.
+    package var turnTime: Time?
     /// Whether some calls perform an activity.
     package var hasActivities = false
     package var hasRushes = false

@@ -6,12 +6,12 @@ extension HandedState {
     /// The last state of a stopped process. A store wakes it at once, so that a successor can finish the stop.
     ///
     /// It takes the record as it is, and so needs none of the process's code.
-    package func withStopEntry(leavesKeys: Bool) throws(SealFault) -> HandedState {
+    package func withStopEntry(leaving keys: LeftKeys) throws(SealFault) -> HandedState {
         // A successor of a blank state has nothing to forget.
         if isBlank { return self }
         var stopped = self
         do {
-            let entry = try RecordContents(self).library.stopEntry(leavesKeys: leavesKeys)
+            let entry = try RecordContents(self).library.stopEntry(leaving: keys)
             if let position {
                 if !entry.isEmpty { stopped.append(try RecordForm.frame(of: entry, after: position.hash)) }
             } else {

@@ -4,8 +4,9 @@ package import HubCore
 
 /// Turns each batch of a ``StoreQueue`` into the writes that a store gets, in an order that a crash cannot break.
 ///
-/// A state's hint and the new pieces of its journal are written first, and the state only once the store has them. No
-/// piece that the stored state needs is ever overwritten. Pieces that it no longer needs are deleted afterwards.
+/// A state's hint and the new pieces of its journal are written first, and the state only once the store has them. A
+/// store that keeps the order of a write gets the hint in the same write as the state. No piece that the stored state
+/// needs is ever overwritten. Pieces that it no longer needs are deleted afterwards.
 ///
 /// A shared store may go back, as in a failover. ``WriteMarks`` notice that with the next write, before it is
 /// acknowledged. All that was known of the store is then forgotten, and the batches under way are planned anew.
@@ -56,6 +57,7 @@ package struct StorePlan: Sendable {
 
     package private(set) var queue: StoreQueue
     private let isShared: Bool
+    private let keepsOrder: Bool
     /// The recently used children, and those before them.
     private var stored: [ChildID: Stored] = [:]
     private var older: [ChildID: Stored] = [:]
@@ -72,9 +74,12 @@ package struct StorePlan: Sendable {
     private var isDoubted = false
     private var hasJustGoneBack = false
 
-    /// - Parameter marks: for a shared store.
-    package init(isShared: Bool, marks: WriteMarks? = nil) {
+    /// - Parameters:
+    ///   - keepsOrder: whether no record of a write takes effect before an earlier one.
+    ///   - marks: for a shared store.
+    package init(isShared: Bool, keepsOrder: Bool = false, marks: WriteMarks? = nil) {
         self.isShared = isShared
+        self.keepsOrder = keepsOrder
         self.marks = marks
         queue = StoreQueue(isShared: isShared)
     }
@@ -198,9 +203,11 @@ extension StorePlan {
                 case (let other, _): batch.withheld[.state(done.child)] = other
                 }
             }
+            var outcome = StoreOutcome()
+            outcome.halfSaved = batch.early.suffix(batch.earlyUnderWay).map(\.child)
             batch.early.removeLast(batch.earlyUnderWay)
             batches[lane.rawValue] = batch
-            return StoreOutcome()
+            return outcome
         }
         let withheld = batch.withheld
         let offers = batch.offers
@@ -276,8 +283,10 @@ extension StorePlan {
 
     private mutating func plan(_ writes: [StoreWrite], at wall: WallTime) -> Batch {
         var batch = Batch()
-        let planned = unpackingOffers(writes, in: &batch).compactMap { plan($0, in: &batch, at: wall) }
-        batch.writes = planned
+        batch.writes.reserveCapacity(writes.count)
+        for write in unpackingOffers(writes, in: &batch) {
+            if let planned = plan(write, in: &batch, at: wall) { batch.writes.append(planned) }
+        }
         batch.early.reverse()
         return batch
     }
@@ -315,6 +324,10 @@ extension StorePlan {
         guard case .state(let child) = write.key else { return write }
         if !pinned.isEmpty, let (same, new) = pinned[child] {
             if same.version == write.version {
+                // Its hint may have been in the write that has failed.
+                if keepsOrder, let hint = write.state.flatMap({ StoredForm.hint(for: $0.copy, of: child) }) {
+                    batch.writes.append(StoredForm.write(hint))
+                }
                 batch.planned.append((child, new))
                 var again = StoreWrite(same.key, version: same.version, value: same.value, ticket: write.ticket)
                 again.fields = same.fields
@@ -365,7 +378,8 @@ extension StorePlan {
             return new.hint = (hint.time, time)
         }
         new.hint = (hint.time, hint.time)
-        batch.early.append(Early(write: StoredForm.write(hint), child: hint.child))
+        let write = StoredForm.write(hint)
+        if keepsOrder { batch.writes.append(write) } else { batch.early.append(Early(write: write, child: hint.child)) }
     }
 
     /// In a shared store, an instance's first save must write all of its journal. Many entities sleep again after that

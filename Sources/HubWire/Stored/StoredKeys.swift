@@ -10,6 +10,8 @@ extension StoredForm {
     /// Apart from the roster, which an earlier release would write back without them.
     package static let writeCounts = ChildID("\twrites")
     package static let trapLedger = ChildID("\ttraps")
+    /// Its version is the time of the last ``HintSearch``.
+    package static let hintSearchKey = ChildID("\tsearched")
     package static let restoreKey = ChildID("\trestore")
 
     /// The hub id under which a shared store keeps the highest epoch of each child, in the part `hub`.
@@ -62,10 +64,18 @@ extension StoredForm {
         return (time, WakeHint(ChildID(child), time: time, version: record.version))
     }
 
-    /// The hint that must be written before a state.
+    /// The hint that the store must have no later than a state.
     package static func hint(for copy: FoundCopy, of child: ChildID) -> WakeHint? {
         guard let due = copy.state.due, copy.child != nil else { return nil }
         return WakeHint(child, time: WakeHint.time(of: due), version: copy.version)
+    }
+
+    package static func write(hintSearchAt wall: WallTime) -> StoreWrite {
+        StoreWrite(.hub(hintSearchKey), version: Array(hex(UInt64(clamping: wall)).utf8), value: [1])
+    }
+
+    package static func time(ofHintSearch version: [UInt8]) -> WallTime? {
+        WallTime(String(decoding: version, as: UTF8.self), radix: 16)
     }
 
     package static let sleepers = StoreWrite(.hub(sleepersKey), version: [1], value: [1])

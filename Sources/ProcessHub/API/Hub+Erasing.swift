@@ -16,6 +16,7 @@ extension Hub {
     ///   the open sends and activities, ``HubError/Code/notStored``, and what a stop throws. Unless the outcome is
     ///   ``Outcome/notExecuted``, the process may be stopped and some of its data left. Repeating the call is safe.
     public func erase(_ id: ChildID, deadline: Duration = .seconds(30)) async throws(HubError) {
+        try TransactionScope.refuseStop()
         let end = Clock.elapsed().advanced(by: deadline)
         // Before that, this node does not know the members' releases.
         guard let ready = await runtime.calls.deadlines.within(deadline, { try await self.runtime.whenInformed() })

@@ -63,6 +63,14 @@ package struct Save: Hashable, Sendable {
     package let epoch: Epoch
     package let number: UInt64
     package let isAcknowledged: Bool
+    /// The store has the due time or journal pieces of the child's last save, and its state is about to follow.
+    package var isHalf = false
+}
+
+extension Save {
+    init(halfOf child: ChildID) {
+        self.init(child: child, epoch: .none, number: 0, isAcknowledged: false, isHalf: true)
+    }
 }
 
 /// The sends and timers that the nodes of a test cluster are making, so that a method's node can tell their deadlines.

@@ -53,10 +53,7 @@ final class TransactionScope: Sendable {
         let step = TransactionStep(last.parts)
         try step.checkSize()
         guard let key else { return (step, nil) }
-        // A call beside the transaction may use the key too, whichever entity comes first.
-        let own = key.name + " (tx)"
-        let name = own.utf8.count <= Limits.nameBytes ? own : key.name
-        return (step, .key(name, fingerprint: last.fingerprint, key.terms))
+        return (step, .key(Once.name(ofTransactionKey: key.name), fingerprint: last.fingerprint, key.terms))
     }
 
     /// Throws, unless the current task has outlived a method.
@@ -64,6 +61,16 @@ final class TransactionScope: Sendable {
         guard isRecording || !state.withLock({ $0.isOver }) else { return }
         let code = isRecording ? "the closure of" : "a method in"
         throw noted(HubError(inTransaction: "\(code) a transaction cannot \(act): \(instead)"))
+    }
+
+    /// Throws in the closure of a transaction, where the stop would stay even if a method then refused the transaction.
+    static func refuseStop() throws(HubError) {
+        guard let scope = CallFrame.current.purpose?.transaction, scope.isRecording,
+            !scope.state.withLock({ $0.isOver })
+        else { return }
+        try scope.refuse(
+            "stop or erase a process", instead: "call a method that uses context.stop(), or do it after the transaction"
+        )
     }
 
     private func noted(_ error: HubError) -> HubError {

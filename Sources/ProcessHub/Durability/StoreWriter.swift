@@ -83,6 +83,7 @@ final class StoreWriter: Sendable {
     private let deadlines: Deadlines
     private let patience: Duration
     private let logger: Logger
+    private let rig: TestRig?
     private let faults = LogRate()
     private let wall: @Sendable () -> WallTime
     private let state: Mutex<State>
@@ -100,7 +101,9 @@ final class StoreWriter: Sendable {
         self.patience = patience
         let writes = readingStore == nil ? Int.max : Limits.writesPerMark
         let marks = store.isShared ? WriteMarks(run: .random(in: 0 ... .max), writesPerName: writes) : nil
-        state = Mutex(State(plan: StorePlan(isShared: store.isShared, marks: marks)))
+        let plan = StorePlan(isShared: store.isShared, keepsOrder: store is any WritingConditionally, marks: marks)
+        state = Mutex(State(plan: plan))
+        rig = calls.rig
         wall = { calls.wall }
         meters = calls.meters
         deadlines = calls.deadlines
@@ -304,6 +307,7 @@ final class StoreWriter: Sendable {
                 outcome = written(batch, in: lane, took: end - began, Receipt(refused: fault.refused), fault)
             case .failure(let error): outcome = failed("\(error)".capped(bytes: Limits.shownBytes), in: lane)
             }
+            for child in outcome.halfSaved { rig?.onSave(Save(halfOf: child)) }
             await act(on: outcome, in: lane)
             attempt = self.attempt(in: lane, within: time, in: task)
             guard lane == .main, let directory,

@@ -153,6 +153,7 @@ extension HubRuntime {
         for (place, id) in ids.enumerated() {
             do throws(HubError) {
                 try id.validate()
+                try TransactionScope.refuseStop()
                 // A duplicate id is not an error; one stop covers both.
                 if seen.insert(id).inserted { accepted.append(id) }
             } catch {

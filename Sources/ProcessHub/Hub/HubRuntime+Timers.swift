@@ -15,7 +15,7 @@ extension HubRuntime {
         // The tasks end when the hub does.
         let tasks = [
             Task.detached { await self.lookRepeatedly() }, Task.detached { await self.sweepRepeatedly() },
-            Task.detached { await self.tidyRepeatedly() },
+            Task.detached { await self.tidyRepeatedly() }, Task.detached { await self.searchHintsRepeatedly() },
         ]
         let isOver = state.withLock { state in
             if !state.isOver { state.timerTasks = tasks }
@@ -204,54 +204,5 @@ extension HubRuntime {
                 "timers, sends and activities wait for a node that runs their kind",
                 metadata: ["kind": "\(Escaped(kind.rawValue))"])
         }
-    }
-}
-
-// MARK: - Tidying
-
-extension HubRuntime {
-    private func tidyRepeatedly() async {
-        var pause = Limits.sweepPause.lowerBound
-        while (try? await Task.sleep(for: pause)) != nil {
-            if readsIndex { pause = TimerIndex.pause(afterTidyingFor: (try? await tidyIndex()) ?? .zero) }
-        }
-    }
-
-    /// Deletes the tombstones of earlier releases, and hints that are superseded. It rests as long as it works.
-    ///
-    /// - Returns: how long it has worked.
-    func tidyIndex() async throws -> Duration {
-        guard let storage, try await storage.delete([]) else { return .zero }
-        var (last, worked, began) = (ChildID?.none, Duration.zero, ContinuousClock.now)
-        while let page = try await storage.page(of: StoredForm.hints(of: id), after: last) {
-            last = page.last?.key.child
-            let tombstones = page.filter(\.value.isEmpty).map {
-                StoreWrite(.hint($0.key.child), version: $0.version, value: [])
-            }
-            let hints = try await superseded(
-                among: page.compactMap { StoredForm.hint(in: StoredState($0)).hint }, in: storage)
-            _ = try await storage.delete(
-                tombstones + hints.map { StoreWrite(StoredForm.key(of: $0), version: $0.version, value: []) })
-            let time = began.duration(to: .now)
-            try await Task.sleep(for: time)
-            (worked, began) = (worked + time, .now)
-        }
-        return worked
-    }
-
-    private func superseded(among hints: [WakeHint], in storage: HubStorage) async throws -> [WakeHint] {
-        let (members, wall) = (members, calls.wall)
-        // The others are visited soon anyway.
-        let own = hints.filter {
-            $0.time > WakeHint.time(of: wall.later(by: Limits.tidyPause.lowerBound))
-                && (!storage.isShared || TimerIndex.isOwn($0, on: calls.name, among: members, at: wall))
-        }
-        var found: [WakeHint] = []
-        for first in stride(from: 0, to: own.count, by: Limits.tidiedHints) {
-            let part = own[first...].prefix(Limits.tidiedHints)
-            let stored = try await storage.storedHeads(of: part.map(\.child)).copies
-            found += part.filter { stored[$0.child].map($0.isSuperseded) ?? false }
-        }
-        return found
     }
 }

@@ -11,7 +11,9 @@ extension Instances {
     func perform(_ work: InstanceEffect.Work, _ id: WorkID, for instance: Instance) async {
         var result = InstanceEvent.done(id)
         switch (work, instance.copies, instance.owner.copies) {
-        case (.takeState, _, _): result = .stateTaken(id, await takeState(of: instance))
+        case (.takeState, _, _):
+            instance.info.record?.endReports(of: instance)
+            result = .stateTaken(id, await takeState(of: instance))
         case (.takeStoppedState(let leavesKeys), _, _):
             result = .stateTaken(id, await takeStoppedState(of: instance, leavesKeys: leavesKeys))
         case (.passOnDebts, _, _):
@@ -73,9 +75,11 @@ extension Instances {
             record.state.withLock { $0.agenda.settings.kind = kind }
         }
         let heir = instance.owner.records?.heir(of: instance.child)
-        instance.info.record?.state.withLock { $0.agenda.freeze(for: heir, leavesKeys: leavesKeys) }
+        let keys = LeftKeys(isAsked: leavesKeys, hasTransactions: instance.owner.transactions != nil)
+        instance.info.record?.endReports(of: instance)
+        instance.info.record?.state.withLock { $0.agenda.freeze(for: heir, leaving: keys) }
         return await takeState(of: instance).flatMap { state in
-            Result { () throws(SealFault) in try state.withStopEntry(leavesKeys: leavesKeys) }
+            Result { () throws(SealFault) in try state.withStopEntry(leaving: keys) }
         }
     }
 

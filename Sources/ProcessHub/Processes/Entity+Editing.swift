@@ -88,14 +88,28 @@ extension Entity {
             stateVersion: UInt64(Self.stateVersion),
             gate: GateCopy(epoch: .none, version: instance.readGate { $0.version }, since: .none))
         let aside = try await keeper.setAside(edited: old, of: Child(id: id.child, kind: instance.kind.kind))
+        do {
+            try await replace(with: edited, in: instance, keeping: unknown)
+        } catch {
+            await keeper.discard(setAsideAs: aside)
+            throw error
+        }
+        return aside
+    }
+
+    private func replace(with edited: State, in instance: Instance, keeping unknown: [ValueTree.Entry]) async throws {
         instance.info.inOpenCall { $0.hasRecorded = true }
         // No change of a journal leads to the new state.
         instance.info.record?.state.withLock { $0.writer.forgetJournal() }
         try await adopt(edited: edited)
+        // The save would fail only after the call, when nothing discards the old state any more.
+        let size = try actorSystem.calls.stateCodec.encode(state: state, keeping: unknown).count
+        guard size <= Limits.stateBytes else {
+            throw HubError(.tooLarge, "\(id.child): \(SealFault.tooLarge(size).text)", outcome: .notExecuted)
+        }
         if instance.kind.record.events != nil {
             try changeAgenda(onlyAppends: true) { agenda throws(HubError) in agenda.publish(StateEdit.event) }
         }
-        return aside
     }
 }
 

@@ -13,6 +13,14 @@ extension Records {
         return try await setAside(state, of: child, for: .edit)
     }
 
+    /// It waits only briefly, because the store's queue repeats the write.
+    func discard(setAsideAs id: String) async {
+        guard let durability = callbacks?.durability else { return }
+        // A task of its own, because that of the edit may be cancelled.
+        let discarding = Task.detached { _ = try? await durability.request { .discardAsked($0, id) } }
+        _ = await calls.deadlines.within(Limits.pauseLimit) { await discarding.value }
+    }
+
     /// - Returns: its id, once this node's store has it.
     func setAside(_ state: HandedState, of child: Child, for cause: Replacement) async throws(HubError) -> String {
         let copy = cause.copy(of: state, of: child, at: calls.mintEpoch())
@@ -28,7 +36,8 @@ extension Records {
         case .failure(let error)?: why = (error as? Unfinished)?.why ?? why
         case nil: break
         }
-        _ = await calls.deadlines.within(Limits.pauseLimit) { try await durability.request { .discardAsked($0, id) } }
+        // The store may get it all the same.
+        await discard(setAsideAs: id)
         let code: HubError.Code = result == nil ? .deadlineExceeded : .notStored
         throw HubError(code, "the state of \(child.id) cannot be set aside: \(why)", outcome: .notExecuted)
     }

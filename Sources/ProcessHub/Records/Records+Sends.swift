@@ -30,10 +30,14 @@ extension Records {
         await tellToForget(untold, of: child)
     }
 
-    func report(_ sends: [KeptSend], of child: ChildID, for record: ProcessRecord) async {
+    /// - Parameter instance: `nil` if it had ended when the sends were given up.
+    func report(_ sends: [KeptSend], of child: ChildID, in instance: Instance?, for record: ProcessRecord) async {
+        let isHandingOver = instance?.isHandingOver == true
+        guard record.change({ $0.agenda.beginsReport(of: sends, isHandingOver: isHandingOver, at: Clock.elapsed()) })
+        else { return }
         // A dead letter has been reported once, and a call-back tells its sender instead.
         let isHeard = hooks.hears(.sendFailed)
-        let box = child.isSystem || callbacks != nil ? deadLetters(for: child) : nil
+        let box = box(for: child)
         for (index, send) in sends.enumerated() where send.then == nil {
             let sender = send.sender ?? child
             log(givenUp: send, of: child, isRateLimited: isHeard)
@@ -45,6 +49,19 @@ extension Records {
         if isHeard { await hooks.settled(atMost: Limits.hookTime) }
         let wall = wall
         record.change { $0.agenda.reported(sends, toHook: isHeard, keptBy: box, at: wall) }
+    }
+
+    func endReports(in record: ProcessRecord, of child: ChildID) {
+        let (isHeard, box, wall) = (hooks.hears(.sendFailed), box(for: child), wall)
+        record.change { state in
+            for sends in state.agenda.takeReports() {
+                state.agenda.reported(sends, toHook: isHeard, keptBy: box, at: wall)
+            }
+        }
+    }
+
+    private func box(for child: ChildID) -> SystemTarget? {
+        child.isSystem || callbacks != nil ? deadLetters(for: child) : nil
     }
 
     private func log(cutOff send: KeptSend, of child: ChildID) {

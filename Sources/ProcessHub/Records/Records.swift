@@ -183,7 +183,9 @@ extension Records: RecordKeeper {
             let end = work.now.advanced(by: send.deadline ?? calls.callDeadline)
             Task.detached { await self.deliver(send, of: work.id.child, by: end, for: record) }
         }
-        for sends in step.abandoned { Task.detached { await self.report(sends, of: work.id.child, for: record) } }
+        for sends in step.abandoned {
+            Task.detached { await self.report(sends, of: work.id.child, in: work.instance, for: record) }
+        }
         for send in step.ended { Task.detached { await self.tellToForget(send, for: record) } }
         guard let instance = work.instance else { return }
         warn(of: step.warnings, instance)

@@ -33,6 +33,9 @@ final class Committer: Sendable {
 
     private var deadlines: Deadlines { storage.calls.deadlines }
 
+    /// See ``CommitQueue/expectedWait(at:)``.
+    var expectedWait: Duration { state.withLock { $0.queue.expectedWait(at: Clock.elapsed()) } }
+
     /// - Throws: ``HubError`` that says why the store cannot commit.
     func checkStore(by end: Instant) async throws(HubError) {
         guard store.isShared || durability.driver.look({ $0.hasOneStore }) else { throw Self.unfitStore }
@@ -105,7 +108,7 @@ final class Committer: Sendable {
             why = "the commit of a transaction has failed: \(error)".capped(bytes: Limits.shownBytes)
         }
         let ended = state.withLock { [written] state in
-            let ends = state.queue.ended(batch, written: written)
+            let ends = state.queue.ended(batch, written: written, at: Clock.elapsed())
             return ends.map { (state.waiters.removeValue(forKey: $0.ticket), $0.outcome) }
         }
         proceed()
@@ -116,7 +119,7 @@ final class Committer: Sendable {
 
     private func writeInTime(_ batch: [CommitQueue.Entry]) async throws -> Set<Ticket> {
         // Nobody waits for it after this time, and it would keep its lane and its locks.
-        let time = storage.calls.transactionPatience * 2
+        let time = durability.transactionPatience * 2
         guard let result = await deadlines.within(time, { try await self.write(batch) }) else {
             throw HubStorage.Fault(description: "no answer in \(time)")
         }
@@ -143,10 +146,10 @@ final class Committer: Sendable {
     }
 }
 
-extension NodePart {
+extension Durability {
     /// A test cluster stretches it like the deadline of calls, because test machines are busy.
     var transactionPatience: Duration {
-        rig == nil
-            ? Limits.transactionPatience : Limits.transactionPatience * max(1, callDeadline / Limits.callDeadline)
+        guard calls.rig != nil else { return settings.transactionPatience }
+        return Limits.transactionPatience * max(1, calls.callDeadline / Limits.callDeadline)
     }
 }

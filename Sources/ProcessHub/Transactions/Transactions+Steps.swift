@@ -29,8 +29,9 @@ extension Transactions: TransactionHost {
             let why = "\(instance.kind.kind) saves at intervals, so it cannot take part in a transaction"
             throw HubError(inTransaction: why + ": remove its `replication` and `saving`, or use a send")
         }
-        var participant = Participant(step, call.demand, patience: transactionPatience, at: Clock.elapsed())
-        try held.withLock { held throws(HubError) in try held.begin(&participant) }
+        var participant = Participant(step, call.demand, patience: durability.transactionPatience, at: Clock.elapsed())
+        let commitWait = committer.expectedWait
+        try held.withLock { held throws(HubError) in try held.begin(&participant, commitWait: commitWait) }
         var failure: (any Error)?
         do {
             try await calls.server.supervise(nil, of: instance) {
@@ -153,7 +154,11 @@ extension Transactions: TransactionHost {
             }
         } catch {
             var known = error as? HubError
-            if let code = known?.code { known?.code = participant.code(passingOn: code) }
+            if let code = known?.code {
+                known?.code = held.withLock { [participant] in
+                    $0.code(passingOn: code, of: participant, at: Clock.elapsed())
+                }
+            }
             participant.heard(known.map { .failed($0.outcome) } ?? .threw, to: call.machine)
             guard participant.outcome == .unknown else { throw known ?? error }
             let why = known?.message ?? "\(call.place): \(HubError.Code.connectionLost.words)"

@@ -109,6 +109,7 @@ final class Instance: Sendable {
     var phase: InstanceState.Phase { read { $0.phase } }
     /// Whether the instance has stopped admitting calls for good.
     var isEnding: Bool { phase >= .ending }
+    var isHandingOver: Bool { state.withLock { $0.life.isHandingOver } }
     /// Whether a turn runs.
     var isBusy: Bool { readGate { $0.runningCount > 0 } }
 

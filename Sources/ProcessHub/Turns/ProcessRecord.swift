@@ -24,6 +24,8 @@ protocol RecordKeeper: AnyObject, Sendable {
     func heir(of child: ChildID) -> SystemTarget?
     func deadLetters(for child: ChildID) -> SystemTarget
     func log(givenUp send: KeptSend, of child: ChildID, isRateLimited: Bool)
+    /// See ``Agenda/takeReports()``.
+    func endReports(in record: ProcessRecord, of child: ChildID)
     /// Whether any member would start an heir now.
     var mayStartHeirs: Bool { get }
     /// - Returns: why the heir may not have them all.
@@ -39,6 +41,8 @@ protocol RecordKeeper: AnyObject, Sendable {
         async throws(HubError)
     /// Keeps the state that an edit is about to replace, and returns its id.
     func setAside(edited state: HandedState, of child: Child) async throws(HubError) -> String
+    /// Drops such a state again, because the edit has failed.
+    func discard(setAsideAs id: String) async
     func state(setAsideAs id: String, of child: ChildID) async throws(HubError) -> FoundCopy
     func slept(_ record: ProcessRecord, of child: ChildID)
 }
@@ -207,8 +211,15 @@ extension ProcessRecord {
         return state.withLock { $0.agenda.postponesStop(heir: heir, at: wall) }
     }
 
+    /// Call this before a state is taken that may be the instance's last.
+    func endReports(of instance: Instance) {
+        guard state.withLock({ $0.agenda.isReporting }), instance.isHandingOver else { return }
+        instance.owner.records?.endReports(in: self, of: instance.child)
+    }
+
     func end(_ instance: Instance, isStopped: Bool, sends: InstanceEnd.Sends) {
         begin(instance, isFirst: false)
+        if sends == .goOn { endReports(of: instance) }
         let (keeper, owes) = (instance.owner.records, sends == .goOn && state.withLock { $0.agenda.hasDebts })
         let isKept = owes && instance.role == .active && instance.copies?.hasState == true
         let heir = isKept && keeper?.mayStartHeirs == true ? keeper?.heir(of: instance.child) : nil

@@ -32,4 +32,32 @@ struct WakeHintTests {
         let outdated = isShared ? .keep : removal
         #expect(verdicts == [.wake, .wake, outdated, outdated, outdated])
     }
+
+    @Test("a hint whose own state was never written still wakes the stored one, and stays for it")
+    func overwritten() {
+        let hint = WakeHint("a", time: 1, version: copy(2, due: 5).version)
+        let later = WallTime(0).later(by: Limits.strayHintTime * 2)
+        #expect(hint.verdict(on: copy(1, due: 5), at: 10) == .wake)
+        #expect(hint.verdict(on: copy(1, due: later + 1), at: later) == .keep)
+        #expect(hint.verdict(on: copy(1, due: nil), at: 10) == .keep)
+        #expect(hint.verdict(on: copy(1, due: nil), at: later) == .remove(version: hint.version))
+    }
+
+    @Test("a missing hint is written so that no tombstone refuses it")
+    func repair() {
+        let hint = WakeHint("a", time: 1, version: [1])
+        #expect(HintSearch.repair(hint, found: nil) == hint)
+        #expect(HintSearch.repair(hint, found: StoredState(child: "", version: [2], value: []))?.version == [2])
+        #expect(HintSearch.repair(hint, found: StoredState(child: "", version: [2], value: [1])) == nil)
+    }
+
+    @Test("only the search of a large store is recorded, and holds for a week")
+    func search() {
+        var search = HintSearch()
+        #expect(search.isDue(on: "a", among: [], isShared: false, at: .zero))
+        let isRecorded = [10, 1_000_000].map { search.ended(states: $0, at: .zero) }
+        #expect(isRecorded == [false, true] && !search.isDue(on: "a", among: [], isShared: false, at: .zero))
+        let days = [6, 7].map { WallTime(0).later(by: .seconds($0 * 86_400)) }
+        #expect(days.map { HintSearch.isNeeded(after: 0, at: $0) } == [false, true])
+    }
 }

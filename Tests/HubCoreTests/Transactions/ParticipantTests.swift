@@ -25,16 +25,17 @@ struct ParticipantTests {
         var participant = first(beginsAt: 3_000, isRepeat: isRepeat)
         var held = HeldEntities()
         var second = participant
-        try held.begin(&participant)
-        try held.begin(&second)
+        try held.begin(&participant, commitWait: .zero)
+        try held.begin(&second, commitWait: .zero)
         #expect(!second.overtakes)
-        #expect(participant.code(passingOn: .overloaded) == (isRepeat ? .overloaded : .stale))
+        let code = held.code(passingOn: .overloaded, of: participant, at: time(3_000))
+        #expect(code == (isRepeat ? .overloaded : .stale))
         guard case .call(let next, let demand) = try participant.pass(on: row, at: time(3_001)) else {
             throw participant.late
         }
         #expect(next.parts.map(\.child) == ["b"] && next.rows == [row])
         #expect(demand.deadline == time(4_000))
-        #expect(demand.isRefusable == !isRepeat)
+        #expect(!demand.isRefusable && demand.ofStepAtGate(since: time(3_001)).isRefusable == !isRepeat)
         #expect((demand.place == .byDeadline) == isRepeat)
         #expect(participant.outcome == .unknown)
     }
@@ -66,12 +67,12 @@ struct ParticipantTests {
     func turnedAway() throws {
         var held = HeldEntities()
         var attempts = [first(), first(calledAt: 999, beginsAt: 1_001), first(calledAt: 1_001, beginsAt: 1_002)]
-        try held.begin(&attempts[0])
+        try held.begin(&attempts[0], commitWait: .zero)
         held.note(.entity("b"), of: "a")
         held.end(first(), at: time(1_000))
         #expect(held.stall(of: "a", at: time(1_001))?.awaited == "b")
-        #expect(throws: HubError.self) { try held.begin(&attempts[1]) }
-        try held.begin(&attempts[2])
+        #expect(throws: HubError.self) { try held.begin(&attempts[1], commitWait: .zero) }
+        try held.begin(&attempts[2], commitWait: .zero)
     }
 
     @Test("an attempt in doubt is repeated only under a key, and a refusal for overload never")
@@ -99,6 +100,49 @@ struct ParticipantTests {
         #expect(queue.withdraw(slow) == .unknown)
         #expect(queue.withdraw(tickets[0]) == .notExecuted)
         let batch = queue.take(at: time(50)) ?? []
-        #expect(queue.ended(batch, written: [tickets[2]]).map(\.outcome) == [.unknown, .executed])
+        #expect(queue.ended(batch, written: [tickets[2]], at: time(60)).map(\.outcome) == [.unknown, .executed])
+    }
+
+    @Test("while the store is too slow for a commit, an attempt is refused before its methods run")
+    func slowStore() throws {
+        var queue = CommitQueue(isShared: true)
+        func commit(at milliseconds: Int) -> [CommitQueue.Entry] {
+            _ = queue.add([row])
+            return queue.take(at: time(milliseconds)) ?? []
+        }
+        func isRefused(at milliseconds: Int) -> Bool {
+            var (held, attempt) = (HeldEntities(), first(beginsAt: milliseconds))
+            return (try? held.begin(&attempt, commitWait: queue.expectedWait(at: time(milliseconds)))) == nil
+        }
+        let locked = commit(at: 0)
+        #expect(!isRefused(at: 1_000), "one batch may only be waiting for a lock")
+        let slow = commit(at: 1_000)
+        #expect(!isRefused(at: 1_500) && isRefused(at: 2_000))
+        _ = queue.ended(locked, written: [], at: time(2_000))
+        #expect(isRefused(at: 2_001))
+        _ = queue.ended(slow, written: [], at: time(3_000))
+        #expect(!isRefused(at: 3_001))
+    }
+
+    @Test("after a mailbox has refused a step, new transactions with its entity pause, and others and repeats go on")
+    func busyEntity() throws {
+        var held = HeldEntities()
+        _ = held.code(passingOn: .overloaded, of: first(), at: time(0))
+        var new = first(beginsAt: 1)
+        let error = #expect(throws: HubError.self) { try held.begin(&new, commitWait: .zero) }
+        #expect(error?.code == .overloaded && error?.outcome == .notExecuted)
+        let other = TransactionStep(["a", "c"].map { TransactionStep.Part($0, kind: "k", start: nil, calls: []) })
+        let demand = Demand(.new, since: time(1), until: time(9_000))
+        let unrelated = Participant(other, demand, patience: .seconds(1), at: time(1))
+        for var attempt in [unrelated, first(beginsAt: 1, isRepeat: true), first(beginsAt: 200)] {
+            try held.begin(&attempt, commitWait: .zero)
+        }
+    }
+
+    @Test("a transaction has more time between distant nodes")
+    func distance() {
+        var setup = HubSetup()
+        setup.distance = 3
+        #expect(setup.settings().durability.transactionPatience == .seconds(3))
     }
 }

@@ -259,13 +259,14 @@ struct AgendaTests {
         #expect(!step.stops && agenda.next(at: second, wall: 1, isInTurn: false).stops)
         // The saved state has the send, so the heir gets it even if its answer comes now.
         agenda.freeze(
-            for: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leavesKeys: false)
+            for: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leaving: .none)
         agenda.delivered(try #require(step.sends.first), .committed, at: second, wall: 1)
         #expect(agenda.takeDebts(at: 1)?.1.count == 1 && agenda.state.sendCount == 0)
     }
 
-    @Test("a send whose sender stops while the hook hears of it becomes one dead letter")
-    func reportDuringStop() throws {
+    @Test(
+        "the hook hears once of a send whose sender stops during its report, or just before", arguments: [true, false])
+    func reportDuringStop(isUnderWay: Bool) throws {
         func stepAfterSave(_ agenda: inout Agenda) throws -> Agenda.Step {
             _ = agenda.next(at: .zero, wall: 1, isInTurn: false)
             let commit = agenda.turnEnds(at: .zero).commit
@@ -277,15 +278,32 @@ struct AgendaTests {
         let send = try #require(try stepAfterSave(&sender).sends.first)
         sender.delivered(send, .refused([], "no"), at: .zero, wall: 1)
         let first = try #require(try stepAfterSave(&sender).abandoned.first)
-        sender.freeze(
-            for: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leavesKeys: false)
+        let isToldBySender = sender.beginsReport(of: first, isHandingOver: !isUnderWay, at: .zero)
+        var letters = sender.takeReports().flatMap { sender.reported($0, at: 1) }
+        sender.freeze(for: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leaving: .none)
         heir.inherit(sender.takeDebts(at: 1)?.1 ?? [], at: 1)
-        let repeated = try stepAfterSave(&heir).abandoned
-        let letters = sender.reported(first, at: 1) + repeated.flatMap { heir.reported($0, at: 1) }
+        if isToldBySender { letters += sender.reported(first, at: 1) }
+        let toldByHeir = heir.state.sendCount == 0 ? [] : try stepAfterSave(&heir).abandoned
+        letters += toldByHeir.flatMap { heir.reported($0, at: 1) }
+        #expect(isToldBySender == isUnderWay && toldByHeir.isEmpty == isUnderWay)
         #expect(letters.map(\.id) == [send.id])
-        withKnownIssue("the hook is told again; a stop cannot wait for it, because it may call the sender") {
-            #expect(repeated.isEmpty)
+    }
+
+    @Test("a stop from outside leaves the keys of transactions, however long they are and whoever owns them")
+    func keysOfTransactions() {
+        var agenda = writer(1).agenda
+        let long = String(repeating: "k", count: Limits.nameBytes - 1)
+        let kept = [("t", 1), ("t", 2), (long, 0)].map { key, owner in
+            Once.key(Once.name(ofTransactionKey: key), fingerprint: 1, KeyTerms(owner: owner))
         }
+        let plain = Once.key("t", fingerprint: 1)
+        for key in kept + [plain] { agenda.finish(key, keeping: .empty, at: 1) }
+        var without = agenda
+        agenda.freeze(for: nil, leaving: .ofTransactions)
+        without.freeze(for: nil, leaving: .none)
+        #expect(kept.allSatisfy { agenda.state.verdict(on: $0, at: 2) == .answer(.whole(.empty)) })
+        #expect(agenda.state.verdict(on: plain, at: 2) == nil)
+        #expect(kept.allSatisfy { without.state.verdict(on: $0, at: 2) == nil })
     }
 
     @Test("dead letters are bounded, and the oldest go first")

@@ -292,4 +292,21 @@ import Testing
         try perform(.saveState("c", FoundCopy(state: state, number: 1)))
         #expect(try recover(disk) == 100)
     }
+
+    @Test(
+        "a store that keeps the order of a write gets a due time in the write of its state", arguments: [false, true])
+    func hint(keepsOrder: Bool) throws {
+        var plan = StorePlan(isShared: true, keepsOrder: keepsOrder)
+        var state = HandedState(bytes: [1], gate: RecordFormTests.gate)
+        state.due = 5
+        let copy = FoundCopy(state: state, number: 1, child: Child(id: "c", kind: "k"))
+        plan.add(try #require(try StoredForm.write(.saveState("c", copy), for: .none, at: 0) { .none }))
+        var writes: [[StoreKey]] = []
+        while let batch = plan.take(in: .main, at: 0) {
+            writes.append(batch.map(\.key))
+            _ = plan.written(in: .main, took: .zero) { _ in .done }
+        }
+        let hint = StoredForm.key(of: try #require(StoredForm.hint(for: copy, of: "c")))
+        #expect(writes == (keepsOrder ? [[hint, .state("c")]] : [[hint], [.state("c")]]))
+    }
 }

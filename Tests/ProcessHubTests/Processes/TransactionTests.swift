@@ -322,6 +322,65 @@ struct TransactionTests {
         }
     }
 
+    @Test("a key outlasts the end of the entity that remembers it", arguments: ["stop", "sleep and stop", "close"])
+    func keyAfterStop(how: String) async throws {
+        try await withBank { cluster, _, _ in
+            var ada: Purse { cluster.hub[Purse.self, "ada"] }
+            var bob: Purse { cluster.hub[Purse.self, "bob"] }
+            func repeatBoth() async throws {
+                try await withIdempotencyKey("k") { try await pay(5, from: ada, to: bob, in: cluster.hub) }
+                try await withIdempotencyKey("plain") { try await ada.add(100) }
+            }
+            try await repeatBoth()
+            if how == "sleep and stop" { try await cluster.restartAll() }
+            if how == "close" { try await ada.close() } else { try await cluster.hub.stop("Purse:ada") }
+            try await cluster.settle()
+            try await repeatBoth()
+            let balances = try await [ada.look(), bob.look()]
+            #expect(balances == [how == "close" ? 0 : 100, 5])
+        }
+    }
+
+    @Test("a stop or an erasure in the closure is refused, even if the closure ignores that", arguments: [false, true])
+    func stopInClosure(erases: Bool) async throws {
+        try await withBank(nodes: 1) { cluster, ada, bob in
+            let hub = cluster.hub
+            try await bob.add(7)
+            let error = await #expect(throws: HubError.self) {
+                try await hub.transaction {
+                    try await ada.add(1)
+                    if erases { try? await hub.erase("Purse:bob") } else { try? await hub.stop("Purse:bob") }
+                }
+            }
+            #expect(error?.code == .invalidConfiguration && error?.message.contains("context.stop()") == true)
+            let balances = try await [ada.look(), bob.look()]
+            #expect(balances == [0, 7])
+        }
+    }
+
+    @Test("a restore of only some entities needs force")
+    func partialRestore() async throws {
+        try await withBank(nodes: 1) { cluster, ada, bob in
+            let hub = cluster.hub
+            try await pay(5, from: ada, to: bob, in: hub)
+            let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
+            defer { try? FileManager.default.removeItem(atPath: path) }
+            try await hub.backup(to: path, options: BackupOptions(holdsDeliveries: false))
+            try await pay(5, from: ada, to: bob, in: hub)
+            var some = RestoreOptions(existing: .overwrite, only: "Purse:bob")
+            for options in [some, RestoreOptions(existing: .keep)] {
+                let error = await #expect(throws: HubError.self) {
+                    try await hub.restoreBackup(from: path, options: options)
+                }
+                #expect(error?.message.contains("force") == true && error?.outcome == .notExecuted)
+            }
+            #expect(try await bob.look() == 10)
+            some.force = true
+            try await hub.restoreBackup(from: path, options: some)
+            #expect(try await bob.look() == 5)
+        }
+    }
+
     @Test("a store that cannot commit and a node without the setting say so", arguments: ["", "a", "caller"])
     func setups(lacking: String) async throws {
         try await withBank(nodes: 1, store: lacking.isEmpty ? .perNode : .shared) { hub, name in

@@ -44,6 +44,33 @@ struct RepairTests {
         }
     }
 
+    distributed actor Gauge: Entity {
+        struct TooHigh: Error {}
+        var state = 0
+
+        distributed func raise() { state += 1 }
+        func alterHandoverState(_ received: Int) throws {
+            guard received < 100 else { throw TooHigh() }
+            state = received
+        }
+    }
+
+    @Test("an edit that fails leaves no replaced state")
+    func failedEdit() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [Gauge.self]
+        } body: { cluster in
+            try await cluster.hub[Gauge.self, "g"].raise()
+            await #expect(throws: HubError.self) {
+                _ = try await cluster.hub.edit("Gauge:g", of: Gauge.kind, StateEdit(["": "100"]))
+            }
+            try await eventually { cluster.hub.replacedStates().isEmpty }
+            _ = try await cluster.hub.edit("Gauge:g", of: Gauge.kind, StateEdit(["": "99"]))
+            try await cluster.restartAll()
+            #expect(cluster.hub.replacedStates().count == 1)
+        }
+    }
+
     private func run(on store: TestStore, _ body: @escaping @Sendable (TestCluster) async throws -> Void) async throws {
         try await withTestCluster(
             nodes: 2, store: store, configure: { $0.processes = [Vault.self, Page.self] }, body: body)

@@ -9,14 +9,18 @@ import TestSupport
 import Testing
 
 /// A test cluster whose nodes can be replaced by new ones on another store.
-private final class Restores: Sendable {
+final class Restores: Sendable {
     private let setup: Mutex<@Sendable (inout HubConfiguration) -> Void>
 
     init(_ setup: @escaping @Sendable (inout HubConfiguration) -> Void) { self.setup = Mutex(setup) }
 
-    func run(nodes: Int, _ body: (TestCluster) async throws -> Void) async throws {
+    func run(
+        nodes: Int, _ kinds: [any HubProcess.Type] = Relay.kinds, _ log: Logbook? = nil,
+        _ body: (TestCluster) async throws -> Void
+    ) async throws {
         try await withTestCluster(nodes: nodes, options: .init(logger: GuideCluster.logger)) { hub in
-            hub.processes = Relay.kinds
+            hub.processes = kinds
+            if let log { hub.dependencies[Logbook.self] = log }
             self.setup.withLock { $0 }(&hub)
         } body: {
             try await body($0)

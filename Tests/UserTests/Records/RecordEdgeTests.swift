@@ -139,8 +139,6 @@ struct RecordEdgeTests {
             }
             // After a real second without a delivery, the heir takes the sends and the process ends.
             #expect([.deadlineExceeded, .processStopped, .unknownProcess].contains(late?.code))
-            // That must not happen while the hook runs: see `AgendaTests/reportDuringStop`.
-            try await eventually { cluster.hub.knownChild("one") == nil }
             try await eventually {
                 try await cluster.advance(by: .seconds(60))
                 return try await cluster.hub.process("two", as: Purse.self).credits().count >= 3

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubCore
+import HubTesting
+import TestSupport
+import Testing
+
+@testable import ProcessHub
+
+@Suite("The hook of a failed send", .live)
+struct FailedSendHookTests {
+    distributed actor Courier: Entity {
+        struct Failure: Error {}
+        var state = 0
+
+        distributed func refuse() throws { throw Failure() }
+        distributed func post(to other: Courier) async throws { try await send(to: other) { try await $0.refuse() } }
+    }
+
+    @Test("it fires once if the sender moves or stops while it runs", arguments: [false, true])
+    func once(stops: Bool) async throws {
+        let (reports, mayReturn) = (Occurrences(), Latch())
+        try await withTestCluster(nodes: 2, store: .shared) {
+            $0.processes = [Courier.self]
+            $0.hooks = [
+                .on(.sendFailed, id: "count") { _ in
+                    reports.add()
+                    await mayReturn.wait()
+                }
+            ]
+        } body: { cluster in
+            let hub = cluster.hub
+            try await hub[Courier.self, "a"].post(to: hub[Courier.self, "b"])
+            // It returns only when the hook has.
+            let passing = Task { while reports.count == 0 { try await cluster.advance(by: .seconds(20)) } }
+            try await eventually { reports.count > 0 }
+            if stops {
+                try await hub.stop("Courier:a")
+            } else {
+                let host = try cluster.host(of: "Courier:a")
+                try await hub.move("Courier:a", to: try #require(cluster.nodes.first { $0 != host }))
+            }
+            mayReturn.open()
+            try await passing.value
+            try await eventually { try await hub.deadLetters().count == 1 }
+            try await cluster.advance(by: .seconds(60))
+            #expect(reports.count == 1)
+        }
+    }
+}

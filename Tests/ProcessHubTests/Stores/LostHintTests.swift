@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubCore
+import HubTesting
+import HubWire
+import TestSupport
+import Testing
+
+@testable import ProcessHub
+
+@Suite("A due state whose hint is lost", .live)
+struct LostHintTests {
+    distributed actor Alarm: Entity {
+        var state = 0
+
+        distributed func set() async throws { try await schedule("t", after: .seconds(3_600)) { try await $0.ring() } }
+        distributed func ring() throws { try context.dependency(Occurrences.self).add() }
+    }
+
+    @Test("it is found and woken, also behind a tombstone of a later version", arguments: [false, true])
+    func search(leavesTombstone: Bool) async throws {
+        let (store, rings) = (MemoryStore(), Occurrences())
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [Alarm.self]
+            $0.store = store
+            $0.dependencies[Occurrences.self] = rings
+        } body: { cluster in
+            try await cluster.hub[Alarm.self, "a"].set()
+            try await cluster.restartAll()
+            let storage = try #require(cluster.hub.runtime.storage)
+            let hints = try await storage.store.children(of: StoredForm.hints(of: cluster.hub.id), after: nil, limit: 9)
+            let removed = hints.map { StoredRecord(key: $0.key, version: $0.version + [1], value: []) }
+            if leavesTombstone {
+                _ = try await storage.store.write(removed)
+            } else {
+                _ = try await storage.store.delete(removed)
+            }
+            try await cluster.advance(by: .seconds(4_000))
+            #expect(!hints.isEmpty && rings.count == 0)
+
+            try await cluster.hub.runtime.searchHints(in: storage)
+            try await eventually {
+                try await cluster.advance(by: .seconds(20))
+                return rings.count == 1
+            }
+        }
+    }
+}
