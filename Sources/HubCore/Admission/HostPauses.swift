@@ -5,14 +5,9 @@
 /// A refusal by the host costs two messages. At several times its capacity, those would take most of its processor.
 /// During a pause, the share of calls that go on rises from none to all, so that few are under way at the next refusal.
 package struct HostPauses: Sendable {
-    private enum Refuser: Equatable, Sendable {
-        case host(NodeName, Bottleneck)
-        /// Its mailbox has refused a transaction that had begun elsewhere.
-        case entity(ChildID)
-    }
-
     private struct Pause: Sendable {
-        let refuser: Refuser
+        let host: NodeName
+        let bottleneck: Bottleneck
         let length: Duration
         let until: Instant
         /// Calls that have more time go on.
@@ -26,21 +21,16 @@ package struct HostPauses: Sendable {
     package init() {}
 
     package mutating func refused(_ demand: Demand, by host: NodeName, for bottleneck: Bottleneck, at now: Instant) {
-        refused(within: demand.time, by: .host(host, bottleneck), at: now)
-    }
-
-    mutating func refused(within time: Duration, by entity: ChildID, at now: Instant) {
-        refused(within: time, by: .entity(entity), at: now)
-    }
-
-    private mutating func refused(within time: Duration, by refuser: Refuser, at now: Instant) {
         // What the host has queued makes up for the calls that the pause holds back.
-        let length = min(time * (Limits.overloadedShare * 2), Limits.hostPause)
+        let length = min(demand.time * (Limits.overloadedShare * 2), Limits.hostPause)
         let until = now.advanced(by: length)
-        let known = pauses.firstIndex { $0.refuser == refuser }
+        let known = pauses.firstIndex { $0.host == host && $0.bottleneck == bottleneck }
         guard until > known.map({ pauses[$0].until }) ?? now else { return }
         if let known { pauses.remove(at: known) }
-        pauses.append(Pause(refuser: refuser, length: length, until: until, time: time * Limits.similarTime))
+        pauses.append(
+            Pause(
+                host: host, bottleneck: bottleneck, length: length, until: until, time: demand.time * Limits.similarTime
+            ))
     }
 
     /// Forgets the pauses that are over.
@@ -53,28 +43,11 @@ package struct HostPauses: Sendable {
     package mutating func refusal(by host: NodeName, deadline: Instant, at now: Instant, needs: (Bottleneck) -> Bool)
         -> Bottleneck?
     {
-        let refuser = refuser(within: now.duration(to: deadline), at: now) {
-            if case .host(host, let bottleneck) = $0 { needs(bottleneck) } else { false }
-        }
-        if case .host(_, let bottleneck)? = refuser { return bottleneck } else { return nil }
-    }
-
-    /// The entity for which a transaction with these is refused, if any.
-    mutating func refusal(byAnyOf entities: some Sequence<ChildID>, within time: Duration, at now: Instant) -> ChildID?
-    {
-        let refuser = refuser(within: time, at: now) {
-            if case .entity(let entity) = $0 { entities.contains(entity) } else { false }
-        }
-        if case .entity(let entity)? = refuser { return entity } else { return nil }
-    }
-
-    private mutating func refuser(within time: Duration, at now: Instant, where isNeeded: (Refuser) -> Bool) -> Refuser?
-    {
-        guard let latest = pauses.lastIndex(where: { now < $0.until && time <= $0.time && isNeeded($0.refuser) }) else {
-            return nil
-        }
+        let time = now.duration(to: deadline)
+        let latest = pauses.lastIndex { $0.host == host && now < $0.until && time <= $0.time && needs($0.bottleneck) }
+        guard let latest else { return nil }
         pauses[latest].credit += 1 - now.duration(to: pauses[latest].until) / pauses[latest].length
-        guard pauses[latest].credit >= 1 else { return pauses[latest].refuser }
+        guard pauses[latest].credit >= 1 else { return pauses[latest].bottleneck }
         pauses[latest].credit -= 1
         return nil
     }

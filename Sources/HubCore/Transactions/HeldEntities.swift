@@ -24,7 +24,6 @@ package struct HeldEntities: Sendable {
     private var holds: [ChildID: Hold] = [:]
     /// When each was last let go after a long wait for nothing.
     private var delays: [ChildID: Hold] = [:]
-    private var pauses = HostPauses()
     private var nextOvertaking = Instant(nanoseconds: .min)
 
     package init() {}
@@ -34,10 +33,13 @@ package struct HeldEntities: Sendable {
     /// An attempt that has waited behind a delayed one is turned away. Each of those might wait for the same dead node,
     /// and the calls behind them for all in turn.
     ///
-    /// - Parameter commitWait: see ``CommitQueue/expectedWait(at:)``.
+    /// - Parameter commitWait: see ``CommitQueue/expectedWait(at:)``. A commit that is late restarts all its entities,
+    ///   which adds to the store's load.
     package mutating func begin(_ participant: inout Participant, commitWait: Duration) throws(HubError) {
         let child = participant.part.child
-        try refuseIfOverloaded(participant, commitWait: commitWait)
+        if participant.isRefusable, commitWait > participant.commitTime {
+            throw HubError(.overloaded, "\(child): too many commits wait for the node's store", outcome: .notExecuted)
+        }
         if let delay = delays[child], isBehind(delay, participant) {
             let why = "\(child): the transaction before this one has waited in vain for \(delay.awaited.text)"
             throw HubError(.stale, why, outcome: .notExecuted)
@@ -49,36 +51,6 @@ package struct HeldEntities: Sendable {
         }
         participant.overtakes = true
         nextOvertaking = participant.began.advanced(by: Limits.overtakingPause)
-    }
-
-    /// Refuses before any method runs what would probably be undone, or restart its entities.
-    private mutating func refuseIfOverloaded(_ participant: Participant, commitWait: Duration) throws(HubError) {
-        guard participant.isRefusable else { return }
-        let child = participant.part.child
-        if commitWait > participant.commitTime {
-            throw HubError(.overloaded, "\(child): too many commits wait for the node's store", outcome: .notExecuted)
-        }
-        guard participant.calledAt != nil, !participant.step.isRepeat, pauses.hasAny(at: participant.began) else {
-            return
-        }
-        let later = participant.step.parts.dropFirst().lazy.map(\.child)
-        guard let busy = pauses.refusal(byAnyOf: later, within: participant.patience, at: participant.began) else {
-            return
-        }
-        throw HubError(
-            .overloaded, "too many transactions wait for \(busy): credit it with a send", outcome: .notExecuted)
-    }
-
-    /// The code to pass back for that of the next entity. A step has less time than its caller, so a mailbox may refuse
-    /// it and take a call. Only the refusal of a repeat is final, but new transactions with that entity pause.
-    package mutating func code(passingOn code: HubError.Code, of participant: Participant, at now: Instant)
-        -> HubError.Code
-    {
-        guard code == .overloaded, !participant.step.isRepeat, let next = participant.step.parts.dropFirst().first
-        else { return code }
-        _ = pauses.hasAny(at: now)
-        pauses.refused(within: participant.patience, by: next.child, at: now)
-        return .stale
     }
 
     private func isBehind(_ delay: Hold, _ participant: Participant) -> Bool {

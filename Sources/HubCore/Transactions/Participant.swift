@@ -32,10 +32,7 @@ package struct Participant: Sendable {
     }
 
     let step: TransactionStep
-    /// That of its call of the next entity. To refuse that for the node's processor would waste what has been done.
     private let urgency: Urgency
-    /// An attempt that is to end a doubt is not.
-    let isRefusable: Bool
     let patience: Duration
     let began: Instant
     /// When the caller began the attempt; `nil` unless this is its first entity.
@@ -53,8 +50,7 @@ package struct Participant: Sendable {
     package init(_ step: TransactionStep, _ demand: Demand, patience: Duration, at now: Instant) {
         self.step = step
         self.patience = patience
-        urgency = demand.isRefusable ? .begun : demand.urgency(at: now)
-        isRefusable = demand.urgency(at: now) != .background
+        urgency = max(demand.urgency(at: now), .delayed)
         began = now
         calledAt = step.rows.isEmpty ? demand.deadline.advanced(by: .zero - step.time) : nil
         reachBy = min(demand.deadline, now.advanced(by: patience))
@@ -65,6 +61,9 @@ package struct Participant: Sendable {
     /// When its methods are cancelled, and it stops waiting for earlier saves. The entities before it still wait then,
     /// so they need no restart.
     package var readyBy: Instant { reachBy.advanced(by: patience / 2) }
+
+    /// Whether it may be refused for overload. An attempt that is to end a doubt may not.
+    var isRefusable: Bool { urgency.isRefusable }
 
     /// The least time that its rows have for their commit.
     var commitTime: Duration { patience * 0.9 }
@@ -103,16 +102,14 @@ package struct Participant: Sendable {
         }
     }
 
+    /// The code to pass back for that of the next entity. A step has less time than its caller, so a queue may refuse
+    /// it and take a call. Only the refusal of a repeat is final.
+    package func code(passingOn code: HubError.Code) -> HubError.Code {
+        code == .overloaded && !step.isRepeat ? .stale : code
+    }
+
     /// - Parameter outcome: what the ``CommitQueue`` says of the rows.
     package mutating func heard(fromStore outcome: Outcome) { self.outcome = outcome }
-}
-
-extension Demand {
-    /// That of a step at its entity's gate. A step passes its host's admission as work that has begun, but a mailbox
-    /// that is too long for it refuses it, unless it overtakes.
-    package func ofStepAtGate(since now: Instant) -> Demand {
-        urgency(at: now) == .begun && place == .last ? Demand(.delayed, since: now, until: deadline) : self
-    }
 }
 
 extension Gate {

@@ -101,8 +101,7 @@ extension HostedHub {
     private func demandAtGate(of call: HeldCall) -> Demand {
         var call = call
         if world.meddler?.queuesResentCallsLast == true { call.isSentAgain = false }
-        let demand = call.demand(at: now)
-        return world.transactions.steps[call.waiter.number] == nil ? demand : demand.ofStepAtGate(since: now)
+        return call.demand(at: now)
     }
 
     private func run(_ turn: TurnID, _ waiter: CallWaiter, _ number: UInt64) {

@@ -225,9 +225,7 @@ extension HostedHub {
                 var reply: Participant.Reply = call.hasThrown ? .threw : .committed
                 if case .failed(let outcome) = end { reply = .failed(outcome) }
                 if let machine = call.machine { step.participant.heard(reply, to: machine) }
-                if reply == .threw { return hub.end(step, failing: nil) }
-                hub.end(
-                    step, failing: hub.transactions.held.code(passingOn: call.code, of: step.participant, at: hub.now))
+                hub.end(step, failing: reply == .threw ? nil : step.participant.code(passingOn: call.code))
             }
         case .commit(let rows, let end):
             let ticket = transactions.queue.add(rows)

@@ -129,9 +129,8 @@ final class CallServer: NodePart, Sendable {
     /// Submits a call to its process's gate.
     func enter(_ call: WireCall, _ mode: CallMode, isTracked: Bool, at now: Instant) {
         guard call.instance.isOwned else { return refuse(call, .partitioned, .none) }
-        let demand = call.method.name == TransactionStep.method ? call.demand.ofStepAtGate(since: now) : call.demand
         let (admission, epoch) = call.instance.arrive(
-            call.turn, from: .wire(call.request, mode), chain: call.chain, demand: demand, waiter: .wire(call),
+            call.turn, from: .wire(call.request, mode), chain: call.chain, demand: call.demand, waiter: .wire(call),
             at: now)
         switch admission {
         case .run:

@@ -154,11 +154,7 @@ extension Transactions: TransactionHost {
             }
         } catch {
             var known = error as? HubError
-            if let code = known?.code {
-                known?.code = held.withLock { [participant] in
-                    $0.code(passingOn: code, of: participant, at: Clock.elapsed())
-                }
-            }
+            if let code = known?.code { known?.code = participant.code(passingOn: code) }
             participant.heard(known.map { .failed($0.outcome) } ?? .threw, to: call.machine)
             guard participant.outcome == .unknown else { throw known ?? error }
             let why = known?.message ?? "\(call.place): \(HubError.Code.connectionLost.words)"

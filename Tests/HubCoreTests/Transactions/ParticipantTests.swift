@@ -28,14 +28,13 @@ struct ParticipantTests {
         try held.begin(&participant, commitWait: .zero)
         try held.begin(&second, commitWait: .zero)
         #expect(!second.overtakes)
-        let code = held.code(passingOn: .overloaded, of: participant, at: time(3_000))
-        #expect(code == (isRepeat ? .overloaded : .stale))
+        #expect(participant.code(passingOn: .overloaded) == (isRepeat ? .overloaded : .stale))
         guard case .call(let next, let demand) = try participant.pass(on: row, at: time(3_001)) else {
             throw participant.late
         }
         #expect(next.parts.map(\.child) == ["b"] && next.rows == [row])
         #expect(demand.deadline == time(4_000))
-        #expect(!demand.isRefusable && demand.ofStepAtGate(since: time(3_001)).isRefusable == !isRepeat)
+        #expect(demand.isRefusable == !isRepeat)
         #expect((demand.place == .byDeadline) == isRepeat)
         #expect(participant.outcome == .unknown)
     }
@@ -122,21 +121,6 @@ struct ParticipantTests {
         #expect(isRefused(at: 2_001))
         _ = queue.ended(slow, written: [], at: time(3_000))
         #expect(!isRefused(at: 3_001))
-    }
-
-    @Test("after a mailbox has refused a step, new transactions with its entity pause, and others and repeats go on")
-    func busyEntity() throws {
-        var held = HeldEntities()
-        _ = held.code(passingOn: .overloaded, of: first(), at: time(0))
-        var new = first(beginsAt: 1)
-        let error = #expect(throws: HubError.self) { try held.begin(&new, commitWait: .zero) }
-        #expect(error?.code == .overloaded && error?.outcome == .notExecuted)
-        let other = TransactionStep(["a", "c"].map { TransactionStep.Part($0, kind: "k", start: nil, calls: []) })
-        let demand = Demand(.new, since: time(1), until: time(9_000))
-        let unrelated = Participant(other, demand, patience: .seconds(1), at: time(1))
-        for var attempt in [unrelated, first(beginsAt: 1, isRepeat: true), first(beginsAt: 200)] {
-            try held.begin(&attempt, commitWait: .zero)
-        }
     }
 
     @Test("a transaction has more time between distant nodes")
