@@ -10,6 +10,10 @@ for flag in -wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-w
     options+=(-Xswiftc "$flag")
 done
 
+# The compiler's checks of its own output, and the page faults of its large heap, are a part of its time.
+options+=(-Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify -Xswiftc -Xfrontend -Xswiftc -sil-verify-none)
+export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4096}
+
 # The two copies of BoringSSL have over 500 files, and each would spend most of its time reading these headers.
 if [ "$(uname)" = Linux ]; then
     headers=$PWD/.build/headers

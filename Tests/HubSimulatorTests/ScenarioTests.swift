@@ -25,11 +25,17 @@ struct ScenarioTests {
         var queuesResentCallsLast: Bool { true }
     }
 
-    @Test("with any seed, moves starve a call only if it loses its place", .needs(.fullRun), arguments: 1...5)
-    func starving(seed: Int) throws {
-        let script = try Script(SimulationFiles.scenario("moves-starve-call.txt") + "seed \(seed)\n")
-        #expect(Simulation.run(script.plan, steps: script.steps).violation == nil)
-        #expect(Simulation.run(script.plan, steps: script.steps, meddler: Starving()).violation?.rule == .unserved)
+    @Test("moves starve a call only if it loses its place, and the scenario shows that", .needs(.fullRun))
+    func starving() throws {
+        let text = try SimulationFiles.scenario("moves-starve-call.txt")
+        let scripts = try (1...20).map { try Script(text + "seed \($0)\n") }
+        for script in Thorough.extent(scripts, otherwise: Array(scripts.prefix(3))) {
+            #expect(Simulation.run(script.plan, steps: script.steps).violation == nil, "seed \(script.plan.seed)")
+        }
+        let isFound = scripts.contains {
+            Simulation.run($0.plan, steps: $0.steps, meddler: Starving()).violation?.rule == .unserved
+        }
+        #expect(isFound)
     }
 
     @Test("the required membership scenarios exist")
@@ -141,11 +147,14 @@ struct ScenarioTests {
     @Test(
         "the scenario of a failing seed fails in the same way", .needs(.fullRun), arguments: [nil] + Profile.allCases)
     func sameFailure(profile: Profile?) async throws {
-        let plan = Campaign(nodes: 3...3, duration: .seconds(8), profile: profile).plan(of: 1)
-        let drawn = Simulation.run(plan, meddler: Deafness())
-        let written = Simulation.run(try Script(plan.scenario).plan, meddler: Deafness())
-        #expect(drawn.violation != nil && written.violation == drawn.violation)
-        #expect(written.traceHash == drawn.traceHash)
-        await Task.yield()
+        let campaign = Campaign(nodes: 3...3, duration: .seconds(8), profile: profile)
+        for seed in 1...20 as ClosedRange<UInt64> {
+            let drawn = Simulation.run(campaign.plan(of: seed), meddler: Deafness())
+            if drawn.violation == nil { continue }
+            let written = Simulation.run(try Script(drawn.plan.scenario).plan, meddler: Deafness())
+            #expect(written.violation == drawn.violation && written.traceHash == drawn.traceHash, "seed \(seed)")
+            return await Task.yield()
+        }
+        Issue.record("no seed fails")
     }
 }

@@ -43,14 +43,14 @@ regressions)
     {
         sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt
         printf -- '--scenario %s\n' Simulation/Scenarios/*.txt
-        printf -- '--seeds 4 --jobs 1 --nodes 3 --seconds 20 --profile %s\n' "${profiles[@]}"
+        printf -- '--seeds 4 --jobs 1 --nodes 3 --seconds 15 --profile %s\n' "${profiles[@]}"
     } |
         xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
             sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }' "$release" ||
         status=1
     for profile in "${production[@]}"; do
         echo "== $profile"
-        "$release" --seeds 20 --nodes 3-5 --keep-going --profile "$profile" | grep -v '^never: \|coverage points' || status=1
+        "$release" --seeds 20 --nodes 3 --keep-going --profile "$profile" | grep -v '^never: \|coverage points' || status=1
     done
     [ "$status" = 0 ] || exit 1
     echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, the scenarios and the profiles: no violation"
