@@ -124,7 +124,6 @@ extension Hosting {
         guard let child = children.remove(place) else { return }
         let slot = child.slot.slot
         hub.registry.noteArrival(of: slot, under: nil)
-        hub.registry.noteRestart(of: slot, after: nil)
         hub.registry.removeCopy(of: slot)
         hub.registry.unpin(slot)
         release(hub.registry.id(of: slot), under: max(child.epoch, child.claimed), &hub)

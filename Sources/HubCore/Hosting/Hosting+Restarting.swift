@@ -19,7 +19,12 @@ extension Hosting {
 
     mutating func restart(_ place: UInt32, because cause: ActivationCause = .restart, _ hub: inout HubContext) {
         if isBanned(place, &hub) { return }
-        if let child = children[place] { hub.registry.noteRestart(of: child.slot.slot, after: child.epoch) }
+        // Under a new epoch the child would pass for a later process, and outlast a stop on the side that serves.
+        // So it waits as its suspended instance would have: for the quorum, and for what the members know.
+        let wasSuspended = children[place]?.isSuspended == true
+        if cause == .restart, hub.isPartitioned || (wasSuspended && hub.doubt(about: .resuming) != nil) {
+            return rest(place, until: hub.now.advanced(by: Limits.restartWithoutQuorum), &hub)
+        }
         let epoch = hub.registry.mintEpoch(at: hub.now)
         children.change(place) { child in
             child.take(unfenced: epoch)

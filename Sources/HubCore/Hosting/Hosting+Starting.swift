@@ -185,7 +185,6 @@ extension Hosting {
             if child.waitsForHub { hosted.waitsForHub = false }
             if child.history.failures > 0 { hosted.history.began(at: hub.now) }
         }
-        hub.registry.noteRestart(of: child.slot.slot, after: nil)
         if child.history.failures > 0, child.history.wasUnmade { recover(hub.registry.kind(of: child.slot.slot), &hub) }
         if let move = child.arriving { serveFirst(place, since: move.madeAt, &hub) }
         show(place, &hub)

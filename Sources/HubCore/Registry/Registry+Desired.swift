@@ -102,18 +102,11 @@ extension Registry {
             isOfAnother = !settings.isRecorded && copy.status == .active && own.since == tombstone.since
         } else if let scope = tombstone.scope, let epoch = copy.livingEpoch {
             let isOfOtherStart = own.since != tombstone.since && starter(of: slot) != tombstone.origin
-            // An epoch that has never run is no later process, as after a restart without quorum.
-            let ran = restartedAfter[slot] ?? epoch
-            isOfAnother = scope.spares(ran, isOfOtherStart: isOfOtherStart) && !isFromSource(scope, of: slot)
+            isOfAnother = scope.spares(epoch, isOfOtherStart: isOfOtherStart) && !isFromSource(scope, of: slot)
         }
         return isOfAnother
             && setDesired(own.content, since: tombstone.since, for: own.id, origin: own.origin, at: now, into: &actions)
                 != nil
-    }
-
-    /// - Parameter epoch: the child's until now; `nil` once it runs, or is no longer hosted.
-    mutating func noteRestart(of slot: Slot, after epoch: Epoch?) {
-        if epoch == nil ? !restartedAfter.isEmpty : restartedAfter[slot] == nil { restartedAfter[slot] = epoch }
     }
 
     /// - Parameter epoch: that of the move which brings the child here; `nil` once it is no longer hosted.

@@ -37,8 +37,6 @@ package struct Registry: Sendable {
 
     /// For each hosted child that has moved here, the time of the move's epoch.
     var arrivedUnder: [Slot: UInt64] = [:]
-    /// For each own child that has not run since it was restarted, its epoch before that.
-    var restartedAfter: [Slot: Epoch] = [:]
 
     var tombstones = PiecedQueue<Tombstone>()
     /// Tombstones of sleeping children.

@@ -118,6 +118,8 @@ extension Limits {
     package static let stopStep: Duration = .seconds(5)
     /// The pause between two such instances.
     package static let stopRetry: Duration = .milliseconds(250)
+    /// How often a child that is due to restart looks whether its node has its quorum back.
+    static let restartWithoutQuorum: Duration = .milliseconds(250)
     /// The state-only instances that a node starts at once. Their heirs need places among the parallel starts too.
     package static let parallelStops = parallelStarts / 2
     /// How long a request for a stop counts without being repeated. It is less than failure detection takes.

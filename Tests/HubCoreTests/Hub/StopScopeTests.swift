@@ -83,6 +83,27 @@ struct StopScopeTests {
         #expect(cluster.live.allSatisfy { $0.erased.count == children.count })
     }
 
+    @Test(
+        "a restart on a side without quorum does not undo a stop on the side that serves",
+        arguments: [0, 60, 120, 180, 240])
+    func restartWithoutQuorum(millisecondsToHeal: Int) {
+        let cluster = HubCluster()
+        cluster.settings.partition = .majority
+        for name: NodeName in ["a", "b", "c"] { cluster.boot(name) }
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(10))
+        start(on: "a", cluster)
+        #expect(!cluster["c"].instances.isEmpty)
+        split(cluster)
+        cluster.run(.seconds(10))
+        post(on: ["a", "b"], cluster) { .instanceEnded($0, .normal) }
+        post(on: ["c"], cluster) { .instanceEnded($0, .failed("it threw")) }
+        cluster.run(.seconds(5) + .milliseconds(millisecondsToHeal))
+        heal(cluster)
+        #expect(cluster.areGone(children.map(\.id)))
+        #expect(cluster.faults == [])
+    }
+
     @Test("an entity outlasts a start that failed on the other side, even if its host is lost as the split ends")
     func entity() {
         let cluster = HubCluster()
