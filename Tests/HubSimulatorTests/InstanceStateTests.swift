@@ -148,6 +148,26 @@ struct InstanceStateTests {
         #expect(stage.reports == before + [.ended(stage.id, .normal)])
     }
 
+    @Test(
+        "a postponed stop that is due after the state has left is the target's, unless the move fails",
+        arguments: [false, true])
+    func stopDueAfterHandover(moveFails: Bool) {
+        var stage = Stage()
+        (stage.facts.copies, stage.facts.hasRecord) = (.synchronous, true)
+        stage.settle()
+        stage.post(.stopAsked(isPostponed: true))
+        stage.post(.seal(SealOrder(instance: stage.id, retention: .seconds(5))))
+        stage.settle()
+        stage.post(.stopAsked(isPostponed: false))
+        #expect(stage.life.phase == .serving)
+        let moved = StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .superseded(nil))
+        stage.post(moveFails ? .unseal : .stop(moved))
+        stage.settle()
+        let end: InstanceReport =
+            moveFails ? .stopEnded(stage.id, .normal, isFinished: true) : .ended(stage.id, .stopped)
+        #expect(stage.reports.last == end)
+    }
+
     @Test("an instance that is ending leaves its own stop, and what it owes, to its successor")
     func stopWhileEnding() {
         var stage = Stage()
