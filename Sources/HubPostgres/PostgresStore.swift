@@ -18,6 +18,7 @@ public struct PostgresStore: HubStore {
     private static let writingAndReading = Schema.change("process_hub_write_and_read", parameters: 10)
     private static let saving = Schema.change("process_hub_save", parameters: 13)
     private static let putting = Schema.call("process_hub_put", parameters: 17)
+    private static let keeping = Schema.call("process_hub_keep", parameters: 14)
     private(set) var database: Database
     private(set) var cluster: ClusterName = ""
     /// Tells this hub's turns from those of other nodes.
@@ -100,19 +101,20 @@ public struct PostgresStore: HubStore {
     }
 }
 
-extension PostgresStore: ReadingInWrites, WritingConditionally {
+extension PostgresStore: ReadingInWrites, WritingInOrder {
     package func write(_ records: [StoredRecord], reading keys: [StoredRecord.Key]) async throws -> (
         refused: Set<StoredRecord.Key>, found: [StoredRecord]
     ) {
         var (refused, found) = (Set<StoredRecord.Key>(), [StoredRecord]())
-        for var batch in WriteBatches.of(records) {
+        for batch in WriteBatches.of(records) {
             let isLast = batch.endIndex == records.count
             let keys = isLast ? keys : fences(of: batch, among: keys)
-            let isRevised = try await database.mayCommit()
-            if !isRevised {
-                for record in batch where record.replacesUpTo != nil { refused.insert(record.key) }
-                batch.removeAll { $0.replacesUpTo != nil }
+            if let fences = try await keep(batch, under: keys) {
+                refused.formUnion(batch.lazy.filter(\.isWitness).map(\.key))
+                if isLast { found = fences }
+                continue
             }
+            let isRevised = try await database.mayCommit()
             for row in try await isRevised ? put(batch, reading: keys) : writeUnrevised(batch, reading: keys) {
                 if row.count != 6 || !row[5].isEmpty {
                     refused.insert(try key(in: row))
@@ -131,16 +133,41 @@ extension PostgresStore: ReadingInWrites, WritingConditionally {
         return keys.filter { $0.part == .hub && children.contains($0.child) }
     }
 
-    private func put(_ batch: ArraySlice<StoredRecord>, reading keys: [StoredRecord.Key]) async throws -> [[[UInt8]]] {
+    /// Tries the usual save: states that read their own fences, with no tombstone beside them.
+    ///
+    /// - Returns: stand-ins for the fences, none of which is later. `nil` if nothing was written.
+    private func keep(_ batch: ArraySlice<StoredRecord>, under keys: [StoredRecord.Key]) async throws
+        -> [StoredRecord]?
+    {
+        guard let hub = keys.first?.hub, keys.allSatisfy({ $0.part == .hub && $0.hub == hub }),
+            !batch.contains(where: \.value.isEmpty), try await database.mayKeep()
+        else { return nil }
+        var epochs: [ChildID: [UInt8]] = [:]
+        for record in batch where record.key.part == .state {
+            epochs[record.key.child] = Array(record.version.prefix(16))
+        }
+        let fences = keys.compactMap { key in epochs[key.child].map { StoredRecord(key: key, version: $0, value: []) } }
+        guard fences.count == keys.count else { return nil }
+        let own: [PostgresParameter] = [
+            .name(hub), .list(keys.map(\.child.bytes)), .list(fences.map(\.version)), witnesses(in: batch),
+        ]
+        let written = parameters(putting: batch.filter { !$0.isWitness })
+        return try await database.rows(of: Self.keeping, written + own).first?.first?.isEmpty == false ? fences : nil
+    }
+
+    private func witnesses(in batch: ArraySlice<StoredRecord>) -> PostgresParameter {
         var witnesses: [[UInt8]] = []
         for record in batch where record.isWitness {
             let key = record.key
             witnesses += [key.hub.bytes, Array(key.part.rawValue.utf8), key.child.bytes, record.version]
         }
-        var all = parameters(putting: batch.filter { !$0.isWitness }) + parameters(reading: keys)
-        let bounded = batch.filter { $0.replacesUpTo != nil }
-        all += [.list(witnesses), .list(bounded.map(\.key.child.bytes)), .list(bounded.compactMap(\.replacesUpTo))]
-        return try await database.rows(of: Self.putting, all, columns: 6)
+        return .list(witnesses)
+    }
+
+    private func put(_ batch: ArraySlice<StoredRecord>, reading keys: [StoredRecord.Key]) async throws -> [[[UInt8]]] {
+        let all = parameters(putting: batch.filter { !$0.isWitness }) + parameters(reading: keys)
+        return try await database.rows(
+            of: Self.putting, all + [witnesses(in: batch), .list([]), .list([])], columns: 6)
     }
 
     /// Uses the functions of earlier releases.

@@ -117,8 +117,6 @@ public struct StoredRecord: Hashable, Sendable {
     public let value: [UInt8]
     /// Set only for a store that is ``FieldIndexing``.
     package var fields: FieldRow?
-    /// Set only for a store that is ``WritingConditionally``.
-    package var replacesUpTo: [UInt8]?
 
     /// Whether the hub writes it only to see it refused, so that a store may leave it unwritten.
     package var isWitness: Bool { value == StoreMark.witnessValue && key.hub.rawValue.hasSuffix(StoreMark.hubSuffix) }

@@ -54,25 +54,6 @@
             }
         }
 
-        @Test(
-            "an offered state replaces only what was read, and its fence is written either way", .live,
-            arguments: [true, false])
-        func offers(isRevised: Bool) async throws {
-            let database = try await TestDatabase()
-            try await database.execute(SchemaScript.text() + (isRevised ? "" : "drop function process_hub_put"))
-            let store = PostgresStore.postgres(database.address)
-            let (read, later) = (states("a", 1), states("bc", 2))
-            _ = try await store.write(read + later)
-            var offered = states("abcd", 3)
-            for place in offered.indices { offered[place].replacesUpTo = place < 2 ? read[0].version : [] }
-            for _ in 0..<2 {
-                let refused = try await store.write(offered + fences("abcd", 3))
-                #expect(refused == Set((isRevised ? later : offered).map(\.key)))
-                let expected = (isRevised ? states("ad", 3) : read) + later + fences("abcd", 3)
-                #expect(try await Set(store.read(group("abcd", 3).map(\.key))) == Set(expected))
-            }
-        }
-
         @Test("without its function a commit says what to do, and works once that is done", .live)
         func commitUnrevised() async throws {
             let database = try await TestDatabase()

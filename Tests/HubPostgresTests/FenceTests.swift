@@ -15,6 +15,9 @@
             Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1))).bytes
         }
 
+        private static let version =
+            "'\\x\(epoch(2).map { String(Int($0) + 256, radix: 16).dropFirst() }.joined())01'::bytea"
+
         private func fence(_ child: ChildID, _ time: UInt64) -> StoredRecord {
             StoredRecord(key: .init(hub: "h\tfences", part: .hub, child: child), version: Self.epoch(time), value: [])
         }
@@ -23,18 +26,42 @@
             StoredRecord(key: .init(hub: "h", part: .state, child: child), version: Self.epoch(2) + [1], value: [1])
         }
 
-        @Test("it refuses the save and the offer of an earlier instance, and nothing else in their batch")
-        func refusal() async throws {
+        @Test("it refuses the save of an earlier instance, and nothing else in its batch", arguments: [true, false])
+        func refusal(hasCopy: Bool) async throws {
             let store = PostgresStore.postgres(try await TestDatabase().address)
             #expect(try await store.heedsFences())
-            _ = try await store.write([fence("late", 3), fence("offered", 3), fence("own", 2), fence("copied", 3)])
-            var states = ["copied", "late", "offered", "own", "unfenced"].map(state)
-            states[2].replacesUpTo = []
+            _ = try await store.write([fence("late", 3), fence("own", 2), fence("copied", 3)])
+            let states = ["late", "own", "unfenced", "copied"].dropLast(hasCopy ? 0 : 1).map(state)
             let fences = ["late", "own", "unfenced"].map { fence($0, 0).key }
-            let refused = try await store.write(states + [fence("offered", 2)], reading: fences).refused
-            #expect(refused == [states[1].key, states[2].key, fence("offered", 2).key])
-            let stored = try await store.read(states.map(\.key)).map(\.key.child)
-            #expect(stored.sorted() == ["copied", "own", "unfenced"])
+            #expect(try await store.write(states, reading: fences).refused == [states[0].key])
+            #expect(try await Set(store.read(states.map(\.key))) == Set(states.dropFirst()))
+        }
+
+        @Test("the usual save needs only its own function, and any other is handed to the general one")
+        func usualSave() async throws {
+            let database = try await TestDatabase()
+            let store = PostgresStore.postgres(database.address)
+            _ = try await store.write([fence("late", 3), fence("own", 2)])
+            try await database.execute("alter function process_hub_put rename to hidden")
+            let result = try await store.write(
+                [state("own"), state("unfenced")], reading: [fence("own", 0).key, fence("unfenced", 0).key])
+            #expect(result.refused.isEmpty && result.found.contains(fence("own", 2)))
+            await #expect(throws: (any Error).self) {
+                try await store.write([state("late")], reading: [fence("late", 0).key])
+            }
+            #expect(try await store.read([state("own").key, state("late").key]) == [state("own")])
+        }
+
+        @Test("it refuses the first save of a node of 1.3, which sets its fence in the same write")
+        func firstSaveOfOlderNode() async throws {
+            let database = try await TestDatabase()
+            _ = try await PostgresStore.postgres(database.address).write([fence("late", 3)])
+            let refused = """
+                select string_agg(convert_from(_child, 'UTF8'), ',') from process_hub_put(
+                    '', '{h,h}', '{state,state}', '{late,own}', array[\(Self.version), \(Self.version)], '{1,1}',
+                    '{}', '{}', '{}', 'h', '{}', '{}', '{}', 0, '{}', '{late,own}', '{"",""}')
+                """
+            #expect(try await database.execute(refused) == "late")
         }
 
         @Test("a state that was queued before its successor's fence is saved")
@@ -50,9 +77,8 @@
             let database = try await TestDatabase()
             let store = PostgresStore.postgres(database.address)
             _ = try await store.write([fence("late", 3), fence("own", 2)])
-            let version = "'\\x\(Self.epoch(2).map { String(Int($0) + 256, radix: 16).dropFirst() }.joined())01'::bytea"
             let arguments = """
-                '', '{h,h}', '{state,state}', '{late,own}', array[\(version), \(version)], '{1,1}',
+                '', '{h,h}', '{state,state}', '{late,own}', array[\(Self.version), \(Self.version)], '{1,1}',
                 '{"h\tfences","h\tfences"}', '{hub,hub}', '{late,own}', 100
                 """
             let function = "process_hub_" + call.split(separator: "%").joined(separator: arguments)

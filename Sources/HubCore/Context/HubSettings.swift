@@ -29,8 +29,6 @@ package struct HubSettings: Sendable {
     package var hasReplicas = false
     /// Whether all members use one store, so that a stop on any of them erases the only copy of a state.
     package var sharesStore = false
-    /// See ``DurabilitySettings/wakesUnfenced``. An entity that starts then reports its fence.
-    package var wakesUnfenced = false
     /// `nil` if the node compares nothing with the members.
     package var fitness: FitnessSettings?
     /// The kinds whose states replicas or a store keep; `nil` if the hub has neither.

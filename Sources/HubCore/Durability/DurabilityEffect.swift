@@ -91,8 +91,6 @@ package struct Fenced: Equatable, Sendable {
     var lineage: Lineage
     var reach: Reach
     var restoring: Restoring?
-    /// Set if the store was only read, so that the instance has yet to fence.
-    var plainRead: PlainRead?
     /// Whether `origin` is what a shared store had after the fence was set.
     var isStored = false
 }
@@ -146,9 +144,6 @@ package enum StoreRequest: Sendable {
     case loadStates([ChildID], known: [ChildID: Lineage.Point] = [:])
     /// Records in a shared store that lower epochs may acknowledge nothing. One that expires is a tombstone.
     case saveFence(ChildID, Epoch, expires: Bool)
-    /// Saves a fence that expires, and the state unless the store has one after the version that was `read`.
-    /// → `fence` only if it has taken both.
-    case offerState(ChildID, FoundCopy, read: [UInt8])
     /// → `fence`
     case loadFence(ChildID)
     case saveRoster(RosterNews, floor: Epoch)
@@ -190,7 +185,6 @@ package enum StoreTicket: Equatable, Sendable {
     /// As `ownState`. In place of `done`, the store may answer with the fence that it had when the write took effect.
     case checkedState(FlowID, Epoch, number: UInt64)
     case recheck(FlowID, Epoch)
-    case offer(FlowID)
     case heldState(HeldState)
     case floor(Epoch)
     case writeCount(keeper: UInt64, UInt64)

@@ -140,8 +140,6 @@ package struct Activating: Equatable, Sendable {
     package var own: HandedState?
     /// `own` came straight from an instance that served until then.
     package var isHandedOver = false
-    /// It is the first attempt to wake an unlisted entity.
-    package var isWake = false
 
     package init(_ child: Child, under epoch: Epoch, own: HandedState? = nil) {
         self.child = child

@@ -64,10 +64,9 @@ extension DurabilityMachine {
         if !flow.replies.isEmpty { effects.append(.release(id, flow.replies.map(\.ticket), .ended)) }
         (flow.replies, flow.isEnded) = ([], true)
         offerRow(&flow)
-        let hasWrittenNothing = flow.unfenced?.hasOffered == false
         // The stop's own tombstone does not cover an epoch that was taken before the stop was known here.
-        if ending == .stopped, flow.policy.hasState, !hasWrittenNothing { erase(flow.child.id, at: flow.epoch.stamp) }
-        guard ending == .other, flow.policy.hasState, !hasWrittenNothing else { return remove(flow) }
+        if ending == .stopped, flow.policy.hasState { erase(flow.child.id, at: flow.epoch.stamp) }
+        guard ending == .other, flow.policy.hasState else { return remove(flow) }
         scheduleRepair(afterEndOf: flow)
 
         if flow.standing == .serving, isReached(node, flow.reach) || settings.store == .none {
@@ -156,7 +155,6 @@ extension DurabilityMachine {
             // With a shared store, the next fence may ask no other node.
             vault.addStray(stray, of: flow.child.id)
             watchVault()
-            fenceNow(&flow)
             if let fence = flow.fence { fences.open[fence]?.add(stray) }
             if flow.standing == .serving { outdate(&flow) }
             return

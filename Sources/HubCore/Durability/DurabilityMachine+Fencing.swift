@@ -130,9 +130,6 @@ extension DurabilityMachine {
             ownStoreFailed(number, Self.storeAway)
         } else if question.epoch == .none || !recordsFences {
             loadFromSharedStore(number)
-        } else if let fence = fences.open[number], fence.plainRead != nil || readsWithoutFence(fence) {
-            fences.open[number]?.plainRead = fence.plainRead ?? PlainRead()
-            loadFromSharedStore(number)
         } else {
             let expires = fences.open[number].flatMap { settings.kinds[$0.activating.child.kind] }?.mayBeBlank == true
             askStore(.fence(number), .saveFence(child, question.epoch, expires: expires))
@@ -153,7 +150,6 @@ extension DurabilityMachine {
         case .fence(let epoch): heard(FenceAnswer(number: number, .refused(epoch)), 0, from: node)
         case .states(let states, let faults):
             if let why = faults[fence.child] { return ownStoreFailed(number, why) }
-            if fence.plainRead != nil { fences.open[number]?.plainRead = PlainRead(states[fence.child]) }
             fences.open[number]?.storedVersion = states[fence.child]?.version
             // One that is not whole is covered by the host's own.
             if let copy = states[fence.child], copy.state.continues == nil { fences.open[number]?.add(copy) }

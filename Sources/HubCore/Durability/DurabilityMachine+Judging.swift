@@ -219,7 +219,6 @@ extension DurabilityMachine {
 
 extension DurabilityMachine {
     private mutating func decide(_ number: UInt64, _ fence: Fence, silent: [NodeName]) {
-        if reopensWithFence(number, fence) { return }
         let child = fence.activating.child
         let policy = settings.kinds[child.kind] ?? CopyPolicy()
         let choice = StateChoice(
@@ -243,9 +242,8 @@ extension DurabilityMachine {
         var fenced = Fenced(
             origin: choice.winner, lineage: lineage(after: choice, fence, silent: silent.count), reach: reach)
         fenced.restoring = fence.chosen?.request
-        fenced.plainRead = fence.plainRead
         fenced.isStored =
-            fence.plainRead == nil && fence.own == nil && fence.chosen == nil && choice.losers.isEmpty
+            fence.own == nil && fence.chosen == nil && choice.losers.isEmpty
             && choice.winner.map { $0.version == fence.storedVersion } == true
 
         if let id = fence.flow {
@@ -256,8 +254,7 @@ extension DurabilityMachine {
                 // its last fence, it lacks the keys and receipts of that one.
                 let last = flow.fencedEpoch
                 let hasMissedStop = last != .none && fence.found.contains { $0.isErased && $0.epoch > last }
-                let hasMissedSave = flow.plainRead.map { fence.found.contains(where: $0.isOutdated) } ?? false
-                guard isOwn, !hasMissedStop, !hasMissedSave else {
+                guard isOwn, !hasMissedStop else {
                     flow.isErased = choice.winner == nil
                     return machine.outdate(&flow)
                 }

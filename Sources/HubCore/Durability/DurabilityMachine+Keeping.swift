@@ -156,9 +156,8 @@ extension DurabilityMachine {
         guard let id = current[child], let known = flows[id]?.child, known.idle != nil,
             known.metadata != metadata || known.tags != tags
         else { return }
-        change(id) { machine, flow in
+        change(id) { _, flow in
             (flow.child.metadata, flow.child.tags) = (metadata, tags)
-            machine.fenceNow(&flow)
             flow.source.renewed()
         }
     }

@@ -63,7 +63,6 @@ extension DurabilityMachine {
             // One that restarts at once is never absent from a view.
             if !new.contains(member.name) { roster.reports[member.name] = nil }
         }
-        fenceFirst(after: new)
         members.arrived = members.arrived.filter { new.contains($0.key) }
         members.corrected = members.corrected.filter { new.contains($0.key) }
         if old?.members.map(\.incarnation) != new.members.map(\.incarnation) { members.changedAt = now }

@@ -31,8 +31,7 @@ extension DurabilityMachine {
         guard flow.rechecks.needed > flow.rechecks.passed, !flow.rechecks.isReading else { return }
         flow.rechecks.begun += 1
         flow.rechecks.isReading = true
-        let child = flow.child.id
-        askStore(.recheck(flow.id, flow.epoch), flow.unfenced == nil ? .loadFence(child) : .loadVersions([child]))
+        askStore(.recheck(flow.id, flow.epoch), .loadFence(flow.child.id))
     }
 
     /// Finds out whether the flow has a successor, although no reply waits.
@@ -48,13 +47,6 @@ extension DurabilityMachine {
         switch answer {
         case .fence(let highest) where highest > epoch: outrank(&flow, by: highest)
         case .fence: flow.rechecks.passed = flow.rechecks.begun
-        case .versions(let stored) where flow.unfenced?.hasOffered == false:
-            let version = stored[flow.child.id] ?? []
-            if version == flow.plainRead?.version {
-                flow.rechecks.passed = flow.rechecks.begun
-            } else {
-                fenceNow(&flow)
-            }
         case .failed(let why): failReplies(&flow, .notStored("the store cannot be read: \(why)"))
         default: break
         }

@@ -39,8 +39,6 @@ extension DurabilityMachine {
                 machine.chooseHolders(&flow)
             } else if highest > flow.epoch {
                 machine.outrank(&flow, by: highest)
-            } else if let fenced = instance.fenced, fenced.plainRead != nil {
-                machine.beginUnfenced(&flow, fenced)
             } else if let fenced = instance.fenced {
                 machine.serve(&flow, fenced, isRepeated: false, isGuess: false)
             } else {
@@ -52,7 +50,6 @@ extension DurabilityMachine {
     mutating func renew(_ flow: inout Flow, under epoch: Epoch) {
         flow.epoch = epoch
         flow.isAsStored = false
-        flow.endUnfenced()
         if current[flow.child.id].flatMap({ flows[$0]?.epoch }) ?? .none < epoch { current[flow.child.id] = flow.id }
         flow.source.renewed()
         guard flow.policy.hasState, flow.standing != .outdated else { return }
@@ -84,15 +81,13 @@ extension DurabilityMachine {
         for peer in flow.source.nodes where !isReached(peer, flow.reach) { flow.source.linked(peer, isNew: true) }
         (flow.standing, flow.reach, flow.wasInDoubt) = (.serving, fenced.reach, false)
         flow.fencedEpoch = flow.epoch
-        flow.plainRead = nil
         if !isRepeated {
             flow.lineage = fenced.lineage
             if !flow.isLatestSafe, fenced.lineage.id != flow.latest?.point.lineage {
                 flow.lineage?.unchangedSince = nil
             }
             let isEmpty = flow.lineage?.unchangedSince == .nothing
-            let isAwaited = flow.fencesLate || (flow.policy.mayBeBlank && settings.wakesUnfenced)
-            if isEmpty || isAwaited { effects.append(.fenced(flow.instance, isEmpty: isEmpty)) }
+            if isEmpty || flow.fencesLate { effects.append(.fenced(flow.instance, isEmpty: isEmpty)) }
         } else if isGuess, let lineage = flow.lineage {
             branch(&flow, copies: Int(lineage.id.copies))
         }
@@ -112,7 +107,6 @@ extension DurabilityMachine {
     mutating func outrank(_ flow: inout Flow, by epoch: Epoch) {
         guard flow.policy.hasState, flow.standing != .outdated, epoch > flow.epoch else { return }
         close(flow.fence.take())
-        flow.endUnfenced()
         // A successor that is alive shows in the registry by then, and the conflict is resolved there.
         if case .outranked = flow.standing {} else { flow.remindAt = now.advanced(by: Limits.settleTime) }
         flow.standing = .outranked(epoch)
@@ -120,7 +114,6 @@ extension DurabilityMachine {
 
     mutating func outdate(_ flow: inout Flow) {
         close(flow.fence.take())
-        flow.endUnfenced()
         (flow.standing, flow.remindAt) = (.outdated, now)
         if flow.sealing != nil { endSealing(&flow) }
     }
@@ -257,8 +250,7 @@ extension DurabilityMachine {
 
 extension DurabilityMachine {
     func isCopied(_ turns: UInt64, _ flow: Flow) -> Bool {
-        if flow.standing == .fencing, case .blank(let taken)? = flow.unfenced?.phase { return turns <= taken }
-        return flow.standing == .serving && !flow.isShort && flow.source.isCopied(turns)
+        flow.standing == .serving && !flow.isShort && flow.source.isCopied(turns)
     }
 
     mutating func deferReply(_ ticket: Ticket, of id: FlowID, changed: UInt64) {
@@ -289,14 +281,11 @@ extension DurabilityMachine {
             flow.unsavable?.reverts != true || state.gate.version <= flow.turns,
             flow.rows.isEmpty || flow.rows[0].allows(state)
         else {
-            if flow.unfenced?.hasOffered == false { fenceNow(&flow) }
             return flow.source.notTaken(at: now)
         }
         if flow.unsavable?.reverts == false { flow.unsavable = nil }
         guard flow.standing == .serving else {
             if isLast { flow.last = state }
-            flow.unjudged.removeAll { $0.changed <= state.gate.version }
-            if flow.unfenced != nil { return tookUnfenced(state, &flow) }
             return flow.source.notTaken(at: now)
         }
         let replacesRow = flow.replaceRows()
@@ -334,15 +323,9 @@ extension DurabilityMachine {
     /// Takes, sends and releases what is due.
     private mutating func advance(_ flow: inout Flow) {
         watchCommit(&flow)
-        if flow.standing == .fencing {
-            advanceUnfenced(&flow)
-        } else if let failed = flow.unjudged.popLast() {
-            notTaken(failed.fault, changed: failed.changed, mayRevert: failed.mayRevert, &flow)
-        }
         if !flow.rows.isEmpty { offerRow(&flow) }
         if flow.sealing?.awaitsSave == true, !mustSaveBeforeMove(flow) { endSealing(&flow) }
-        let expects =
-            flow.policy.isSynchronous && (flow.standing == .serving ? flow.source.hasHolders : flow.unfenced != nil)
+        let expects = flow.policy.isSynchronous && flow.standing == .serving && flow.source.hasHolders
         if expects != flow.expectsSnapshots { effects.append(.expectSnapshots(flow.id, expects)) }
         flow.expectsSnapshots = expects
         switch flow.standing {

@@ -9,8 +9,6 @@ struct StoreHealth: Sendable {
     var isWatched = false
     /// See ``SavingNote/storeAway(_:)``.
     var isAway = false
-    /// Until then, no entity wakes ``Unfenced``.
-    var fencesFirstUntil = Instant.distantFuture
     /// See ``StoredDurability/heedsFences``.
     var heedsFences = false
     /// Until then, a state that a wake has read may be one that the store has lost since.
@@ -35,7 +33,6 @@ extension DurabilityMachine {
         storeHealth.unansweredSince = nil
         guard case .failed = answer, settings.store == .shared else { return }
         storeHealth.hasFailed = true
-        fenceFirst()
         watchStore(from: now)
     }
 
@@ -56,13 +53,10 @@ extension DurabilityMachine {
     /// Saves every running process again. Its state covers whatever the store has gone back to, so nothing is read.
     mutating func storeWentBack() {
         effects.append(.tell(.storeWentBack))
-        fenceFirst()
         storeHealth.mayLackUntil = now.advanced(by: Limits.storeAnswer)
         let own = node
         for id in flows.keys.sorted() {
             guard let flow = flows[id], flow.policy.hasState else { continue }
-            // The answer to its offer may be from before the loss.
-            if flow.unfenced?.hasOffered == true { change(id) { $0.fenceNow(&$1) } }
             if recordsFences, flow.standing == .serving {
                 effects.append(.store(.none, .saveFence(flow.child.id, flow.epoch, expires: flow.policy.mayBeBlank)))
             }

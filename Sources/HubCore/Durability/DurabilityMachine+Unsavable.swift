@@ -23,10 +23,6 @@ extension DurabilityMachine {
     mutating func notTaken(_ fault: SealFault, changed: UInt64, mayRevert: Bool, _ flow: inout Flow) {
         took(nil, changed: changed, isLast: false, &flow)
         if flow.unsavable?.reverts == true { return }
-        // Only a flow that serves can revert. Without a verdict, the instance runs no further call meanwhile.
-        if fault.isLasting, flow.standing == .fencing, flow.plainRead != nil {
-            return flow.unjudged = [(fault, changed, mayRevert)]
-        }
         var unsavable = flow.unsavable ?? Unsavable(since: now)
         defer {
             flow.unsavable = unsavable

@@ -144,11 +144,7 @@ package struct DurabilityMachine: Machine {
             change(id) { $0.notTaken(fault, changed: turns, mayRevert: mayRevert, &$1) }
         case .hasNoBody(let id): flows[id]?.policy.isRestless = false
         case .hurried(let id): change(id) { $1.source.hurry() }
-        case .altered(let id):
-            change(id) { machine, flow in
-                machine.fenceNow(&flow)
-                flow.source.renewed()
-            }
+        case .altered(let id): change(id) { $1.source.renewed() }
         case .replyWaits(let id, let ticket, let turns): deferReply(ticket, of: id, changed: turns)
         case .stopping(let id): change(id) { _, flow in (flow.isStopping, flow.policy.isSynchronous) = (true, true) }
         case .suspended(let id): change(id) { $0.failReplies(&$1, .partitioned) }
@@ -221,7 +217,6 @@ package struct DurabilityMachine: Machine {
         case .ownState(let id, let epoch, let number), .checkedState(let id, let epoch, let number):
             change(id) { if $1.epoch == epoch { $0.stored(number, answer, &$1) } }
         case .recheck(let id, let epoch): change(id) { $0.rechecked(under: epoch, answer, &$1) }
-        case .offer(let id): change(id) { $0.offerAnswered(answer, &$1) }
         case .heldState(let held): written(held, answer)
         case .floor(let epoch): floorWritten(epoch, answer)
         case .reading(let number): finishReading(number, answer)
@@ -307,8 +302,7 @@ extension DurabilityMachine {
 
     /// Whether an earlier process of the instance's id may have been stopped; `nil` until its first fence is decided.
     package func followsStop(_ id: FlowID) -> Bool? {
-        let lineage = flows[id].flatMap { $0.unfenced?.fenced.lineage ?? $0.lineage }
-        guard let earlier = lineage?.earlier else { return flows[id]?.standing == .outdated ? true : nil }
+        guard let earlier = flows[id]?.lineage?.earlier else { return flows[id]?.standing == .outdated ? true : nil }
         return earlier.count >= Limits.earlierLineages || earlier.contains { $0.lineage == .stop }
     }
 

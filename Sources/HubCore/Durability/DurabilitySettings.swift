@@ -34,8 +34,8 @@ package struct DurabilitySettings: Sendable {
     package var store = Store.none
     /// Whether a write to the shared store can bring the answer of the read that would follow it.
     package var storeReadsInWrites = false
-    /// Whether the shared store heeds ``StoreWrite/replacesUpTo``.
-    package var storeWritesConditionally = false
+    /// Whether the shared store lets no record of a write take effect before an earlier one.
+    package var storeWritesInOrder = false
     package var redundancy: any RedundancyStrategy = SingleInstance()
     package var distribution: any DistributionStrategy = RendezvousHashing()
     /// The partition strategy's time in which a side notices that it lacks quorum.
@@ -58,11 +58,6 @@ package struct DurabilitySettings: Sendable {
     package init() {}
 
     package var hasReplicas: Bool { !(redundancy is SingleInstance) }
-
-    /// Whether entities may wake ``Unfenced``.
-    var wakesUnfenced: Bool {
-        store == .shared && storeWritesConditionally && !hasAuthority && !hasReplicas && !allowsTransactions
-    }
 
     /// Whether this node sends states to members.
     package var sendsCopies: Bool { hasReplicas || store == .local }

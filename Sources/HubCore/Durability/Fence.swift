@@ -40,8 +40,6 @@ struct Fence: Sendable {
     var fault: String?
     var partial: [Partial] = []
     var found: [FoundCopy] = []
-    /// Set if a recovery only reads the shared store. See ``Unfenced``.
-    var plainRead: PlainRead?
     /// The version of the state in a shared store.
     var storedVersion: [UInt8]?
     /// A state that an operator restores.

@@ -35,22 +35,6 @@ struct Flow: Sendable {
     var wasInDoubt = false
     /// It began or was renewed before its fence.
     var fencesLate: Bool
-    /// What it began from, until a fence or an offer has shown that to be current.
-    var plainRead: PlainRead?
-    /// A snapshot that has failed meanwhile. At most one, out of line.
-    var unjudged: [(fault: SealFault, changed: UInt64, mayRevert: Bool)] = []
-    /// Set while it is `fencing` without an open fence.
-    var unfenced: Unfenced? {
-        get { unfencedBox.first }
-        _modify {
-            var value = unfencedBox.popLast()
-            defer { if let value { unfencedBox.append(value) } else { unfencedBox = [] } }
-            yield &value
-        }
-    }
-    /// Out of line, because few flows have one.
-    private var unfencedBox: [Unfenced] = []
-
     /// The lineage of its next snapshot. Until the first fence is decided, that of the state it began with.
     var lineage: Lineage?
     var lineages: UInt32 = 0
@@ -109,7 +93,6 @@ struct Flow: Sendable {
         epoch = instance.activating.epoch
         self.policy = policy
         fencesLate = instance.fenced == nil
-        plainRead = instance.fenced?.plainRead
         expectsSnapshots = instance.expectsSnapshots(isSynchronous: policy.isSynchronous)
         (began, latestAt) = (now, now)
         // Replicas without state count no turns, however many the instance has behind it.

@@ -41,9 +41,6 @@ package struct StoreWrite: Sendable {
     /// For a deletion that is right only if the store has not gone back since: how often it had by then.
     package var setbacks: UInt16?
     package var fields: FieldRow?
-    /// Set for a state that must be refused if the store has another one after this version. In the queue, such a state
-    /// is part of its fence's write, so that no read takes it for saved.
-    package var replacesUpTo: [UInt8]?
     private var states: [(copy: FoundCopy, givenAt: UInt64)] = []
 
     /// Tells a store that takes nothing from one that fails some records. No node has this name.
@@ -73,7 +70,7 @@ package struct StoreWrite: Sendable {
     /// About how much of a batch it takes.
     var byteCount: Int {
         guard let state = states.first?.copy.state else { return value.count }
-        return min(state.byteCount, state.isJournal && replacesUpTo == nil ? Limits.journalTailBytes : .max)
+        return min(state.byteCount, state.isJournal ? Limits.journalTailBytes : .max)
     }
 
     package init(_ key: StoreKey, version: [UInt8], value: [UInt8], ticket: StoreTicket = .none) {

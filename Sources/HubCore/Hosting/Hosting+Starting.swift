@@ -155,10 +155,8 @@ extension Hosting {
             // The instance has no record, so nothing else would stop it.
             return hub.step.stop(StopOrder(instance: instance, shutdown: Limits.childShutdown, cause: .superseded(nil)))
         }
-        let mayHaveOnlyRead =
-            hub.settings.wakesUnfenced && hub.registry.kind(of: slot).map(hub.settings.entities.contains) == true
         // Any other instance is made only after its fence. A stop erases nothing that no fence has covered.
-        let isFencedLater = child.cause == .start && (mayHaveOnlyRead || !hub.registry.isOnDemand(slot))
+        let isFencedLater = child.cause == .start && !hub.registry.isOnDemand(slot)
         if child.isUnfenced, !isFencedLater { children.change(place) { $0.noteFenced(instance.epoch) } }
         switch child.phase {
         case .starting, .opening:

@@ -47,7 +47,7 @@ package struct HubSetup: Sendable {
     package var store = DurabilitySettings.Store.none
     /// See ``DurabilitySettings/storeReadsInWrites``.
     package var storeReadsInWrites = false
-    package var storeWritesConditionally = false
+    package var storeWritesInOrder = false
     package var hasAuthority = false
     package var allowsTransactions = false
     package var minimumMembers = 1
@@ -63,10 +63,8 @@ package struct HubSetup: Sendable {
     package init() {}
 
     package func settings() -> (hub: HubSettings, durability: DurabilitySettings) {
-        var hub = hubSettings
-        let durability = durabilitySettings(beside: hub)
-        hub.wakesUnfenced = durability.wakesUnfenced
-        return (hub, durability)
+        let hub = hubSettings
+        return (hub, durabilitySettings(beside: hub))
     }
 
     private var hubSettings: HubSettings {
@@ -106,7 +104,7 @@ package struct HubSetup: Sendable {
     private func durabilitySettings(beside hub: HubSettings) -> DurabilitySettings {
         var settings = DurabilitySettings()
         settings.kinds = kinds.mapValues(policy(of:))
-        settings.storeWritesConditionally = storeWritesConditionally
+        settings.storeWritesInOrder = storeWritesInOrder
         (settings.store, settings.storeReadsInWrites, settings.hasAuthority) = (store, storeReadsInWrites, hasAuthority)
         (settings.redundancy, settings.distribution, settings.margin) = (redundancy, distribution, hub.takeoverMargin)
         (settings.formerMembersTime, settings.neverGuesses) = (formerMembersTime, waitsForMissingMembers)

@@ -17,14 +17,12 @@ package struct StartingState: Sendable {
     /// The process is stopped, so the instance is state-only, and finishes that. See ``StopMachine``.
     package var isStopped = false
     var leavesKeys = false
-    private var isWake = false
 
     static let outranked = "its state was saved under a later epoch, by a node whose clock was ahead"
 
     package init(_ order: StartOrder) {
         (state, own, epoch, activation) = (order.state, order.state, order.epoch, order.activation)
         (isStopped, leavesKeys) = (order.finishesStop, order.leavesKeys)
-        isWake = order.speculation == .butForIdleTime && order.cause == .start && !order.isStateOnly
     }
 
     init(_ order: OpenOrder, own: HandedState?) {
@@ -38,7 +36,6 @@ package struct StartingState: Sendable {
     package func activating(_ child: Child) -> Activating {
         var activating = Activating(child, under: epoch, own: own)
         activating.isHandedOver = isHandedOver
-        activating.isWake = isWake
         return activating
     }
 

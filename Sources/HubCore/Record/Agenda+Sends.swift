@@ -434,7 +434,8 @@ extension Agenda {
         guard var known = state.endedSends[send.key] else { return }
         if known.id == send.id {
             guard case .missed = delivery, known.attempts < Limits.sendFailures else {
-                return record(.receiverForgot(send.key))
+                // The next snapshot saves this. If none does, the successor tells the receiver again.
+                return apply(.receiverForgot(send.key))
             }
             known.due = wall.later(by: Limits.sendMargin * (1 << known.attempts))
             known.attempts += 1

@@ -19,6 +19,14 @@ package struct WakeHint: Hashable, Sendable {
     /// The first millisecond that is not before `due`.
     package static func time(of due: WallTime) -> UInt64 { (UInt64(max(0, due)) + 999_999) / 1_000_000 }
 
+    /// What to write for an instance that runs. It stays awake for a time that is near, and fires the timer itself. Its
+    /// hint then gets a time that the looks have passed, so that only a sweep comes by, for many hints at once.
+    package func forSweeps(at wall: WallTime) -> WakeHint {
+        guard time <= Self.time(of: wall.later(by: Limits.shortestSleep)) else { return self }
+        let now = Self.time(of: wall)
+        return WakeHint(child, time: min(time, now - now % Limits.nearHintMilliseconds), version: version)
+    }
+
     package enum Verdict: Equatable, Sendable {
         /// Its state has yet to be written, and may never be.
         case keep
@@ -81,6 +89,7 @@ package struct TimerIndex: Equatable, Sendable {
     /// A look has left overdue hints to the next sweep, which should not wait for its time.
     package var isBehind = false
     package var unwoken = UnwokenSleepers()
+    package private(set) var share = TimerShare()
     /// How many of the next sweeps cover all times.
     private var owedWholeSweeps = 0
 
@@ -88,8 +97,11 @@ package struct TimerIndex: Equatable, Sendable {
 
     /// A member that is gone may have left work whose hints have any past time: that of a send is 0. And other members
     /// may be able to start the sleepers that the former ones could not.
-    package mutating func see(_ members: [Member]) {
+    ///
+    /// - Parameter node: this one, if the members share the store.
+    package mutating func see(_ members: [Member], sharingOn node: NodeName? = nil) {
         guard members != unwoken.members else { return }
+        share = node.map { TimerShare(of: $0, among: members) } ?? TimerShare()
         let present = Set(members.map(\.incarnation))
         if !unwoken.isEmpty || unwoken.members.contains(where: { !present.contains($0.incarnation) }) {
             owedWholeSweeps = 3  // One may be under way, and so may the member's last write.
@@ -180,14 +192,7 @@ package struct TimerIndex: Equatable, Sendable {
         unwoken.forget(hintsBefore: floor, atMilliseconds: times.upperBound)
         let work = min(took, Limits.sweptEntry * pass.entries)
         let least = pass.hasWoken ? Limits.clockLook : Limits.sweepPause.lowerBound
-        return min(max(least, work * 10), Limits.sweepPause.upperBound)
-    }
-
-    /// Whether this node acts on a hint in a shared store. Once it is late, any node does.
-    package static func isOwn(_ hint: WakeHint, on node: NodeName, among members: [Member], at wall: WallTime) -> Bool {
-        let takers = members.filter { $0.service != .draining }
-        let isLate = WakeHint.time(of: wall) > hint.time + Limits.lateHintMilliseconds
-        if takers.isEmpty || isLate { return true }
-        return takers[Int(XXHash64.hash(hint.child.rawValue) % UInt64(takers.count))].name == node
+        let pause = min(max(least, work * 10), Limits.sweepPause.upperBound)
+        return owedWholeSweeps > 0 || pass.isIncomplete ? pause : share.pause(atLeast: pause, at: times.upperBound)
     }
 }

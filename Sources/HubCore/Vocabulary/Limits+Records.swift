@@ -36,6 +36,12 @@ extension Limits {
     package static let sweptAgainMilliseconds: UInt64 = 60_000
     /// After this time, any node acts on a hint in a shared store.
     package static let lateHintMilliseconds: UInt64 = 3_000
+    /// How much of a shared index is one node's, before the next one's begins.
+    package static let hintSliceMilliseconds: UInt64 = 100
+    /// The hints of near timers are rounded down to this.
+    package static let nearHintMilliseconds: UInt64 = 10_000
+    /// More nodes than these sweep a shared index in turn.
+    package static let sweepers: (count: UInt64, turnMilliseconds: UInt64) = (5, 1_500)
     /// The pause between two passes that tidy the index, and how many states such a pass reads at once.
     package static let tidyPause: ClosedRange<Duration> = .seconds(60) ... .seconds(86_400)
     package static let tidiedHints = 64

@@ -328,8 +328,6 @@ package enum Limits {
     package static let strandedRepeat: Duration = .seconds(1)
     package static let strandedReport: Duration = .seconds(5)
 
-    /// For how long entities fence before they read, after the members have changed or the store has refused an offer.
-    package static let fencingFirst: Duration = .seconds(3)
     /// The retry delay for taking a snapshot of a process that stayed busy.
     package static let copyRetry: Duration = .milliseconds(100)
     /// After how many writes ``WriteMarks`` move on to new records, in a store that is known to delete.

@@ -10,6 +10,7 @@ final class Database: Sendable {
     private let hasEntries = Atomic(false)
     private let hasSizes = Atomic(false)
     private let hasCommits = Atomic(false)
+    private let hasKeep = Atomic(false)
     private let isReadOnly: Bool
     private let queries: Turns
 
@@ -65,6 +66,9 @@ final class Database: Sendable {
         return hasCommits.load(ordering: .relaxed)
     }
 
+    /// `false` until a role that may has added ``Schema/keep``.
+    func mayKeep() async throws -> Bool { try await mayCommit() && hasKeep.load(ordering: .relaxed) }
+
     /// `false` until a role that may has added the function, which an administrator can do at any time.
     func mayCountRanges() async throws -> Bool {
         guard try await mayIndex() else { return false }
@@ -115,6 +119,8 @@ final class Database: Sendable {
         hasEntries.store(mayIndex, ordering: .relaxed)
         let mayCommit = try await !driver.rows(of: Schema.mayCommit, []).isEmpty
         hasCommits.store(mayIndex && mayCommit, ordering: .relaxed)
+        let mayKeep = try await !driver.rows(of: Schema.mayKeep, []).isEmpty
+        hasKeep.store(mayKeep, ordering: .relaxed)
         hasSizes.store(false, ordering: .relaxed)
         isPrepared.store(true, ordering: .releasing)
     }

@@ -18,7 +18,7 @@ extension Schema {
 
     /// Takes the same locks as ``ownerLocks``. If all states are of the hub `_home` and the first has no owner, that
     /// needs no search and no exception.
-    private static let grantLocks = """
+    static let grantLocks = """
         if _first is not null then
             perform from process_hub_owners where (cluster, hub, child) = (_cluster, _home, _children[_first]);
             if found or _home = '' or _values[_first] = '' then
@@ -30,7 +30,7 @@ extension Schema {
         """
 
     /// For records that are only values. The trigger clears the fields that a state had before.
-    private static let plainInsert = """
+    static let plainInsert = """
         insert into process_hub_records as stored
         select _cluster, given.*
         from (select unnest(_hubs), unnest(_parts), unnest(_children), unnest(_versions), unnest(_values)
@@ -42,32 +42,39 @@ extension Schema {
         where excluded.version >= stored.version;
         """
 
-    /// The states of the children in `_bounded` replace no version after their `_bounds`.
-    private static let fullInsert = """
+    /// For records with fields, and for tombstones.
+    static func fullInsert(where isWritten: String = "true", replacing mayReplace: String = "true") -> String {
+        """
         insert into process_hub_records as stored
             (cluster, hub, part, child, version, value, layout, entries, fields, removed)
         select _cluster, hub, part, child, version, value,
             coalesce(layout, ''), coalesce(entries, ''), coalesce(fields, ''), case when value = '' then now() end
         from (select * from \(givenRecords) \(unlessGranted)) given
-        where part <> 'state' or child <> all (_fenced)
+        where \(isWritten)
         order by given.hub, given.part, given.child
         on conflict (cluster, hub, part, child) do update
         set version = excluded.version, value = excluded.value, removed = \(lazyRemoval),
             layout = excluded.layout, entries = excluded.entries, fields = excluded.fields, flip = not stored.flip
-        where excluded.version >= stored.version and (excluded.version = stored.version or stored.part <> 'state'
-            or (stored.version > _bounds[array_position(_bounded, stored.child)]) is not true);
+        where excluded.version >= stored.version and (\(mayReplace));
+        """
+    }
+
+    /// The states of the children in `_bounded` replace no version after their `_bounds`. Only nodes of 1.3 give any.
+    private static let isWithinBounds = """
+        excluded.version = stored.version or stored.part <> 'state'
+            or (stored.version > _bounds[array_position(_bounded, stored.child)]) is not true
         """
 
     private static let insert = """
         if cardinality(_layouts) + cardinality(_bounded) + cardinality(_fenced) = 0 and ''::bytea <> all (_values) then
             \(plainInsert)
         else
-            \(fullInsert)
+            \(fullInsert(where: "part <> 'state' or child <> all (_fenced)", replacing: isWithinBounds))
         end if;
         get diagnostics _count = row_count;
         """
 
-    /// The function through which this release writes. Witnesses are only read.
+    /// The function for any write. Witnesses are only read.
     static let put = saving(
         "process_hub_put",
         """

@@ -6,7 +6,7 @@
 // for. A copy of a store, and the last save of a kind that saves at intervals, may rightly be older than the fence.
 extension Schema {
     static let fences = [
-        put,
+        put, keep,
         saving("process_hub_write_and_read", readParameters, constants: noFields + noConditions),
         saving(
             "process_hub_save", "\(readParameters), _layouts bytea[], _entries bytea[], _fields bytea[]",

@@ -9,7 +9,7 @@ enum WriteBatches {
     static func of(_ records: [StoredRecord], bytes limit: Int = PostgresLimits.statementBytes)
         -> [ArraySlice<StoredRecord>]
     {
-        let saved = Set(records.lazy.filter { $0.key.part == .state && $0.replacesUpTo == nil }.map(\.key.child))
+        let saved = Set(records.lazy.filter { $0.key.part == .state }.map(\.key.child))
         return split(records, bytes: limit, before: { $0.key.part == .hub && saved.contains($0.key.child) }) {
             CollectionOfOne($0)
         }

@@ -40,7 +40,7 @@ package struct Script: Sendable {
         case "idle": plan.conditions.hubs.idle = .nanoseconds(try Self.span(words[1]))
         case "writes":
             guard words[1] == "unordered" else { throw Reason(text: "writes can only be unordered") }
-            plan.conditions.hubs.setup.storeWritesConditionally = false
+            plan.conditions.hubs.setup.storeWritesInOrder = false
         case "discovery":
             guard words[1] == "store" else { throw Reason(text: "discovery can only be store") }
             plan.conditions.findsInStore = true
@@ -60,7 +60,7 @@ package struct Script: Sendable {
         case "entities", "votes":
             hubs.store = .shared
             hubs.setup.storeReadsInWrites = true
-            hubs.setup.storeWritesConditionally = true
+            hubs.setup.storeWritesInOrder = true
             hubs.hasEntities = true
             hubs.idle = hubs.idle ?? Limits.entityIdle
         case "directories":

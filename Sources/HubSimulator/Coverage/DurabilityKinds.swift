@@ -95,7 +95,6 @@ package enum RecordPoint: UInt8, CaseIterable, Sendable {
     case unlistedAnswer, unlistedAtRest, staleRoute, wrongSpeculation, rightSpeculation
     // Only in the recommended setup.
     case blankState, undoneCall, expiry, readInWrite, outage, lostLease, takenChild, endedFeed, steppedAside, doze
-    case offeredState
     // Only in worlds that are overloaded.
     case waitForAdmission, refusedCall, pausedCall
     // Only in worlds with transactions.

@@ -158,12 +158,11 @@ extension HostedHub {
         for write in batch where isKept {
             if mayTear, storeChance.below(2) == 0 {
                 // PostgreSQL loses only the end of a write.
-                if copying.storeWritesConditionally { break } else { continue }
+                if copying.storeWritesInOrder { break } else { continue }
             }
-            let isFenced = copying.storeWritesConditionally && store.fenceRefuses(write, in: lane)
+            let isFenced = copying.storeWritesInOrder && store.fenceRefuses(write, in: lane)
             answers[write.key] = isFenced || world.authority.refuses(write) ? .refused : store.write(write)
             if case .piece = write.key { world.coverage.reach(.record(.piece)) }
-            if write.replacesUpTo != nil { world.coverage.reach(.record(.offeredState)) }
         }
         if world.plan.conditions.hubs.hasRecords { checkStored(after: batch) }
         if isAcknowledged, copying.storeReadsInWrites { readAlong(batch, in: lane, into: &answers) }

@@ -8,15 +8,18 @@ internal import HubWire
 extension HostedHub {
     private var readsIndex: Bool { isInformed && !resident.isLeaving && !isPartitioned && !awaitsReunion }
 
+    private func seeSharers() { timerIndex.see(view?.members ?? [], sharingOn: copying.store == .shared ? name : nil) }
+
     func lookAtIndex() {
         func again(_ hub: HostedHub, after pause: Time = Time(Limits.clockLook)) {
             hub.later(
                 .resumes { $0.lookAtIndex() }, after: min(max(pause, Time(Limits.tickSpacing)), Time(Limits.clockLook)))
         }
         guard readsIndex else { return again(self) }
-        let times = timerIndex.look(at: wall)
+        seeSharers()
+        let (share, times) = (timerIndex.share, timerIndex.look(at: wall))
         askDatabase { hub in
-            let next = hub.visit(times).next
+            let next = (share.part(of: times).map { hub.visit($0).next } ?? times.upperBound + 1).flatMap(share.first)
             hub.timerIndex.didLook(at: times)
             again(hub, after: next.map { Time(clamping: $0) * 1_000_000 - hub.wall } ?? .max)
         } orElse: {
@@ -30,7 +33,7 @@ extension HostedHub {
             hub.later(.resumes { $0.sweepIndex() }, after: Time(pause))
         }
         guard readsIndex else { return again(self, after: Limits.clockLook) }
-        timerIndex.see(view?.members ?? [])
+        seeSharers()
         let (times, began) = (timerIndex.sweep(at: wall), now)
         askDatabase { hub in
             let pass = hub.visit(times)
@@ -47,10 +50,7 @@ extension HostedHub {
         (pass.first, pass.next, pass.entries) = (
             hints.first?.time, store.firstHint(after: times.upperBound), hints.count
         )
-        for hint in hints {
-            if copying.store == .shared, !TimerIndex.isOwn(hint, on: name, among: view?.members ?? [], at: wall) {
-                continue
-            }
+        for hint in hints where timerIndex.share.has(hint, at: wall) {
             let stored = store.head(of: hint.child, at: now.wallMilliseconds)?.copy
             switch hint.verdict(on: stored, at: wall) {
             case .keep: break

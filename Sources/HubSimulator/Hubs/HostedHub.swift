@@ -129,7 +129,7 @@ final class HostedHub: MachineHolder {
         (self.settings, self.copying, hasCopies) = (settings, copying, copying.hasReplicas || copying.store != .none)
         let isShared = world.plan.conditions.hubs.store == .shared
         storePlan = StorePlan(
-            isShared: isShared, keepsOrder: copying.storeWritesConditionally,
+            isShared: isShared, keepsOrder: copying.storeWritesInOrder,
             marks: isShared ? WriteMarks(run: seed) : nil)
         storeChance = Chance.disks.stream(of: seed)
         side = SideBook(world.plan.conditions.hubs.setup.partition)

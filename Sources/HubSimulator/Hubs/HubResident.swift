@@ -151,7 +151,7 @@ extension HubResident {
         hub.makeDurability()
         if world.plan.conditions.hubs.store != .none {
             var stored = hub.store.durability
-            stored.heedsFences = hub.copying.storeWritesConditionally && hub.copying.storeReadsInWrites
+            stored.heedsFences = hub.copying.storeWritesInOrder && hub.copying.storeReadsInWrites
             hub.tell(.recalled(stored))
         }
         hub.beginLeasing()

@@ -140,11 +140,6 @@ final class SimulatedStore {
     func write(_ write: StoreWrite) -> StoreAnswer {
         switch write.key {
         case .state(let child):
-            if let stored = states[child]?.version, stored != write.version,
-                write.replacesUpTo?.lexicographicallyPrecedes(stored) == true
-            {
-                return .refused
-            }
             return self.write(Record(version: write.version, value: write.value), of: child)
         case .fence(let child):
             let epoch = Epoch(bytes: write.version) ?? .none
@@ -170,9 +165,9 @@ final class SimulatedStore {
         return .done
     }
 
-    /// PostgreSQL's rule for a state that has a condition, or whose write reads its fence.
+    /// PostgreSQL's rule for a state whose write reads its fence.
     func fenceRefuses(_ write: StoreWrite, in lane: StoreLane) -> Bool {
-        guard case .state(let child) = write.key, write.nextRead(in: lane) != nil || write.replacesUpTo != nil,
+        guard case .state(let child) = write.key, write.nextRead(in: lane) != nil,
             write.version != states[child]?.version
         else { return false }
         return write.version.prefix(16).lexicographicallyPrecedes(fences[child]?.bytes ?? [])
@@ -197,7 +192,7 @@ final class SimulatedStore {
             return try? StoredHead(own, at: wall)?.copy
         }
         switch request {
-        case .saveState, .offerState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside:
+        case .saveState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside:
             break
         case .loadStates(let children, _):
             return .states(children.reduce(into: [:]) { $0[$1] = state(of: $1, at: wall) })

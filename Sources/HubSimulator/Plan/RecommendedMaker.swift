@@ -32,7 +32,7 @@ struct RecommendedMaker {
         (conditions.seeds, conditions.callers, conditions.skewPerMillion) = (.all, 1, 100)
         var hubs = HubConditions()
         (hubs.store, hubs.setup.storeReadsInWrites) = (.shared, true)
-        hubs.setup.storeWritesConditionally = true
+        hubs.setup.storeWritesInOrder = true
         hubs.setup.partition = .sharedStore
         hubs.leaseTime = seed % 2 == 0 ? .seconds(10) : nil
         (hubs.hasEntities, hubs.hasRecords, hubs.hasStops, hubs.isOrderly) = (true, true, true, seed % 3 == 0)

@@ -48,8 +48,6 @@ package struct StorePlan: Sendable {
         var uncutBytes = 0
         /// The states that are answered without being written.
         var withheld: [StoreKey: StoreAnswer] = [:]
-        /// The epochs of the fences that have their states beside them.
-        var offers: [ChildID: Epoch] = [:]
         var time = Duration.zero
         /// Only marks are under way.
         var isChecking = false
@@ -210,14 +208,8 @@ extension StorePlan {
             return outcome
         }
         let withheld = batch.withheld
-        let offers = batch.offers
         let outcome = queue.written(in: lane, took: batch.time) { key in
-            if case .fence(let child) = key, let epoch = offers[child], withheld[.state(child)] == nil,
-                case (.done, .done) = (answer(.state(child)), answer(key))
-            {
-                return .fence(epoch)
-            }
-            return withheld.isEmpty ? answer(key) : withheld[key] ?? answer(key)
+            withheld.isEmpty ? answer(key) : withheld[key] ?? answer(key)
         }
         for (child, new) in batch.planned {
             if !pinned.isEmpty { pinned[child] = nil }
@@ -284,34 +276,11 @@ extension StorePlan {
     private mutating func plan(_ writes: [StoreWrite], at wall: WallTime) -> Batch {
         var batch = Batch()
         batch.writes.reserveCapacity(writes.count)
-        for write in unpackingOffers(writes, in: &batch) {
+        for write in writes {
             if let planned = plan(write, in: &batch, at: wall) { batch.writes.append(planned) }
         }
         batch.early.reverse()
         return batch
-    }
-
-    /// Puts each offered state before its fence. It is left out if another state of its child is under way.
-    private func unpackingOffers(_ writes: [StoreWrite], in batch: inout Batch) -> [StoreWrite] {
-        guard writes.contains(where: { $0.replacesUpTo != nil }) else { return writes }
-        var saved = Set(pinned.keys)
-        for case .state(let child) in writes.lazy.map(\.key) { saved.insert(child) }
-        var all: [StoreWrite] = []
-        for write in writes {
-            guard case .fence(let child) = write.key, let offered = write.state else {
-                all.append(write)
-                continue
-            }
-            if !saved.contains(child) {
-                var state = StoreWrite(.state(child), version: offered.copy.version, value: [])
-                state.state = offered
-                state.replacesUpTo = write.replacesUpTo
-                all.append(state)
-                batch.offers[child] = offered.copy.epoch
-            }
-            all.append(StoreWrite(write.key, version: write.version, value: write.value))
-        }
-        return all
     }
 
     /// - Returns: `nil` if the record is withheld.
@@ -349,7 +318,7 @@ extension StorePlan {
         if let hint = StoredForm.hint(for: copy, of: child) { plan(hint, after: old, &new, in: &batch, at: wall) }
         if isUncut(copy, after: old, in: batch) {
             (new.isUncut, batch.uncutBytes) = (true, batch.uncutBytes + copy.state.byteCount)
-        } else if copy.state.isJournal, write.replacesUpTo == nil {
+        } else if copy.state.isJournal {
             head.state = planPieces(of: copy, child, after: old, &new, in: &batch)
         }
         if old != nil || new.matters { batch.planned.append((child, new)) }
@@ -359,7 +328,6 @@ extension StorePlan {
         do {
             let value = try StoredForm.bytes(of: head, givenAt: time, after: isNewFormat ? new.runs : nil)
             var encoded = StoreWrite(write.key, version: write.version, value: value, ticket: write.ticket)
-            encoded.replacesUpTo = write.replacesUpTo
             encoded.fields = copy.state.fields
             return encoded
         } catch {
@@ -377,8 +345,9 @@ extension StorePlan {
         {
             return new.hint = (hint.time, time)
         }
-        new.hint = (hint.time, hint.time)
-        let write = StoredForm.write(hint)
+        let written = keepsOrder ? hint.forSweeps(at: wall) : hint
+        new.hint = (hint.time, written.time)
+        let write = StoredForm.write(written)
         if keepsOrder { batch.writes.append(write) } else { batch.early.append(Early(write: write, child: hint.child)) }
     }
 

@@ -97,11 +97,6 @@ extension StoredForm {
             return StoreWrite(.state(child), version: FoundCopy.erased(at: stop).version, value: [], ticket: ticket)
         case .saveFence(let child, let epoch, let expires):
             return StoreWrite(.fence(child), version: epoch.bytes, value: expires ? [] : [1], ticket: ticket)
-        case .offerState(let child, let copy, let read):
-            var write = StoreWrite(.fence(child), version: copy.epoch.bytes, value: [], ticket: ticket)
-            write.state = (copy, time(of: copy, at: now))
-            write.replacesUpTo = read
-            return write
         case .saveRoster(let news, let floor):
             let value = try bytes(of: news, floor: floor)
             return StoreWrite(.hub(roster), version: mint().bytes, value: value, ticket: ticket)

@@ -104,7 +104,7 @@ extension HubStorage {
             var record = writer.unwritten(.aside(id)).map(writer.record)
             if record == nil { record = try await reader.read([key(.aside(id))]).first }
             return .aside(try record.flatMap { $0.value.isEmpty ? nil : try head(in: $0)?.copy })
-        case .saveState, .offerState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside,
+        case .saveState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside,
             .loadFence:
             return .done
         }
@@ -118,7 +118,7 @@ extension HubStorage {
     func recallDurability() async throws -> StoredDurability {
         var stored = StoredDurability()
         stored.hasSleepers = hasSleepers
-        if let store = store as? any WritingConditionally {
+        if let store = store as? any WritingInOrder {
             stored.heedsFences = try await reader.inTime { try await store.heedsFences() }
         }
         if !isShared, let record = try await reader.read([key(.hub(StoredForm.roster))]).first {

@@ -32,7 +32,6 @@ final class StoreReader: Sendable {
     private static let width = (requests: 4, questions: 64)
 
     private let store: any HubStore
-    private let readsForWakes: Bool
     private let deadlines: Deadlines
     private let tell: @Sendable ([DurabilityEvent]) -> Void
     private let state = Mutex(State())
@@ -42,7 +41,6 @@ final class StoreReader: Sendable {
     init(_ store: any HubStore, _ deadlines: Deadlines, tell: @escaping @Sendable ([DurabilityEvent]) -> Void) {
         self.tell = tell
         self.store = store
-        readsForWakes = store is any WritingConditionally
         self.deadlines = deadlines
     }
 
@@ -83,7 +81,7 @@ final class StoreReader: Sendable {
     func proceed() {
         let count = state.withLock { state in
             let batches = (state.waiting.count + Self.width.questions - 1) / Self.width.questions
-            let count = max(0, min(batches, mostRequests(for: state.waiting.count) - state.requests))
+            let count = max(0, min(batches, Self.width.requests - state.requests))
             state.requests += count
             return count
         }
@@ -91,15 +89,9 @@ final class StoreReader: Sendable {
         for _ in 0..<count { Task.detached { while let questions = self.take() { await self.answer(questions) } } }
     }
 
-    /// Where each wake begins with a read, small requests would take all connections, and its save would wait for one.
-    private func mostRequests(for questions: Int) -> Int {
-        readsForWakes && questions < Self.width.questions ? Self.width.requests / 2 : Self.width.requests
-    }
-
     private func take() -> [Question]? {
         state.withLock { state in
-            let isSpare = state.requests > mostRequests(for: state.waiting.count)
-            let next = Array(state.waiting.prefix(isSpare ? 0 : Self.width.questions))
+            let next = Array(state.waiting.prefix(Self.width.questions))
             state.waiting.removeFirst(next.count)
             if next.isEmpty { state.requests -= 1 }
             return next.isEmpty ? nil : next

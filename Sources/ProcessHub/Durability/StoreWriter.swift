@@ -101,7 +101,7 @@ final class StoreWriter: Sendable {
         self.patience = patience
         let writes = readingStore == nil ? Int.max : Limits.writesPerMark
         let marks = store.isShared ? WriteMarks(run: .random(in: 0 ... .max), writesPerName: writes) : nil
-        let plan = StorePlan(isShared: store.isShared, keepsOrder: store is any WritingConditionally, marks: marks)
+        let plan = StorePlan(isShared: store.isShared, keepsOrder: store is any WritingInOrder, marks: marks)
         state = Mutex(State(plan: plan))
         rig = calls.rig
         wall = { calls.wall }
@@ -175,7 +175,6 @@ final class StoreWriter: Sendable {
     func record(_ write: StoreWrite) -> StoredRecord {
         var record = StoredRecord(key: StoredRecord.Key(write.key, of: hub), version: write.version, value: write.value)
         record.fields = write.fields
-        record.replacesUpTo = write.replacesUpTo
         return record
     }
 

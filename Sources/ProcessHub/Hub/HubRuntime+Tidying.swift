@@ -40,11 +40,10 @@ extension HubRuntime {
     }
 
     private func superseded(among hints: [WakeHint], in storage: HubStorage) async throws -> [WakeHint] {
-        let (members, wall) = (members, calls.wall)
+        let (share, wall) = (timerShare, calls.wall)
         // The others are visited soon anyway.
         let own = hints.filter {
-            $0.time > WakeHint.time(of: wall.later(by: Limits.tidyPause.lowerBound))
-                && (!storage.isShared || TimerIndex.isOwn($0, on: calls.name, among: members, at: wall))
+            $0.time > WakeHint.time(of: wall.later(by: Limits.tidyPause.lowerBound)) && share.has($0, at: wall)
         }
         var found: [WakeHint] = []
         for first in stride(from: 0, to: own.count, by: Limits.tidiedHints) {

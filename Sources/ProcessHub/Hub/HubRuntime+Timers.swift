@@ -68,10 +68,23 @@ extension HubRuntime {
     /// - Returns: when the next one is, and whether a process was woken.
     func lookAtIndex() async throws -> (next: WallTime?, hasWoken: Bool) {
         guard readsIndex else { return (nil, false) }
-        let times = state.withLock { $0.index.lookAhead(at: calls.wall) }
-        let pass = try await visit(times)
+        let (share, times) = (timerShare, state.withLock { $0.index.lookAhead(at: calls.wall) })
+        var pass = TimerIndex.Pass()
+        pass.next = times.upperBound + 1
+        if let part = share.part(of: times) { pass = try await visit(part) }
         state.withLock { $0.index.didLook(at: times) }
-        return (pass.next.map { Int64(clamping: $0.multipliedFullWidth(by: 1_000_000).low) }, pass.hasWoken)
+        let next = pass.next.flatMap(share.first)
+        return (next.map { Int64(clamping: $0.multipliedFullWidth(by: 1_000_000).low) }, pass.hasWoken)
+    }
+
+    /// Also tells the index of the members.
+    var timerShare: TimerShare {
+        let node = storage?.isShared == true ? calls.name : nil
+        return state.withLock { state in
+            let members = state.view?.members ?? []
+            state.index.see(members, sharingOn: node)
+            return state.index.share
+        }
     }
 
     /// Visits the hints that are overdue.
@@ -100,17 +113,14 @@ extension HubRuntime {
         _ times: ClosedRange<UInt64>, isAll: Bool = false, isPaced: Bool = false, tombstones: Int = .max,
         isAwake: (ChildID) -> Bool = { _ in false }
     ) async throws -> TimerIndex.Pass {
-        state.withLock { state in
-            let members = state.view?.members ?? []
-            state.index.see(members)
-        }
+        let share = timerShare
         var (pass, last) = (TimerIndex.Pass(), StoredForm.hints(from: times.lowerBound))
         // Most looks find nothing, so the first page is small.
         var limit = Limits.firstHints
         while let storage, pass.next == nil, pass.tombstones <= tombstones, !isOver,
             let page = try await storage.page(of: StoredForm.hints(of: id), after: last, limit: limit)
         {
-            (last, limit) = (page.last?.key.child ?? last, Limits.storePage)
+            (last, limit) = (page.last?.key.child ?? last, min(limit * 4, Limits.storePage))
             let entries = page.map { StoredForm.hint(in: StoredState($0)) }
             pass.entries += entries.count
             pass.tombstones += entries.count { $0.hint == nil }
@@ -119,9 +129,7 @@ extension HubRuntime {
             let wall = calls.wall
             var due = state.withLock { state in hints.filter { !state.index.unwoken.isPaused($0, at: wall) } }
             due.removeAll { isAwake($0.child) }
-            if storage.isShared, !isAll, case let members = members {
-                due.removeAll { !TimerIndex.isOwn($0, on: calls.name, among: members, at: wall) }
-            }
+            if !isAll { due.removeAll { !share.has($0, at: wall) } }
             let step = isPaced ? Limits.sweptSleepers : Limits.storePage
             for first in stride(from: 0, to: due.count, by: step) {
                 if isPaced { try await handler.records.overdue.untilFew() }

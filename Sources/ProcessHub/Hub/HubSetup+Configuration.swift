@@ -19,7 +19,7 @@ extension HubSetup {
         synchronization = configuration.synchronization
         store = configuration.store.map { $0.isShared ? .shared : .local } ?? .none
         storeReadsInWrites = configuration.store is any ReadingInWrites
-        storeWritesConditionally = configuration.store is any WritingConditionally
+        storeWritesInOrder = configuration.store is any WritingInOrder
         hasAuthority = configuration.authority != nil
         allowsTransactions = configuration.allowsTransactions
         minimumMembers = configuration.minimumMembers

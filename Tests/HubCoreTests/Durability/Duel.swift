@@ -9,7 +9,7 @@ struct Duel {
     enum Bug: CaseIterable, Sendable {
         case nothingIsRead, nothingIsPromised, silenceIsConsent, fenceIsNotChecked
         case unchangedIsNotConfirmed, repliesDoNotWait
-        case offerIsUnconditional, blankIsNotRechecked, fenceLetsWritesThrough
+        case fenceLetsWritesThrough
     }
 
     private enum Step {
@@ -68,11 +68,10 @@ struct Duel {
         if settings.store == .none { settings.redundancy = .replicated(2 + below(2)) }
         settings.neverGuesses = true
         settings.storeReadsInWrites = seed % 6 == 5
-        settings.storeWritesConditionally = seed % 12 == 11 || seed % 12 == 2
-        settings.kinds[Self.child.kind]?.mayBeBlank = settings.storeWritesConditionally
+        settings.storeWritesInOrder = seed % 12 == 11 || seed % 12 == 2
+        settings.kinds[Self.child.kind]?.mayBeBlank = settings.storeWritesInOrder
         for node in disks.indices { boot(node) }
         while !steps.isEmpty { take(0) }
-        if settings.storeWritesConditionally { now.nanoseconds += Limits.fencingFirst.wholeNanoseconds }
         for _ in 0..<60 where fault == nil { act() }
     }
 
@@ -108,9 +107,7 @@ struct Duel {
             let time = (now.wallMilliseconds + UInt64(below(2_000))) << 16 + mint()
             let epoch = Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: UInt64(node + 1))))
             let ticket = mint()
-            var activating = Activating(Self.child, under: epoch)
-            // The others fence first, as earlier releases do.
-            activating.isWake = node > 0
+            let activating = Activating(Self.child, under: epoch)
             starts[ticket] = activating
             tell(node, .recoveryAsked(ticket, activating))
         case 3..<11: turn()
@@ -185,7 +182,7 @@ struct Duel {
         case .snapshot(let flow):
             guard let instance = instances[flow] else { return }
             let gate = GateCopy(epoch: instance.epoch, version: instance.turns, since: instance.epoch)
-            let isBlank = settings.storeWritesConditionally && instance.state.isEmpty
+            let isBlank = settings.storeWritesInOrder && instance.state.isEmpty
             let state = HandedState(bytes: isBlank ? HandedState.blankBytes : instance.state, gate: gate)
             tell(node, .took(flow, state, changed: instance.turns, isLast: false))
         }
@@ -194,7 +191,7 @@ struct Duel {
     private func isFenced(_ request: StoreRequest, _ ticket: StoreTicket) -> Bool {
         guard settings.storeReadsInWrites, bug != .fenceLetsWritesThrough else { return false }
         switch (request, ticket) {
-        case (.saveState(_, let copy), .checkedState), (.offerState(_, let copy, _), _):
+        case (.saveState(_, let copy), .checkedState):
             return copy.epoch < disks[0].fence
         default: return false
         }
@@ -212,17 +209,6 @@ struct Duel {
         case .saveFence(_, let epoch, _):
             if disks[disk].fence > epoch { return .refused }
             disks[disk].fence = epoch
-        case .offerState(let child, let copy, let read):
-            let isCurrent = !read.lexicographicallyPrecedes(disks[disk].state?.version ?? [])
-            let state =
-                isCurrent || bug == .offerIsUnconditional ? perform(.saveState(child, copy), on: disk) : .refused
-            let fence = perform(.saveFence(child, copy.epoch, expires: true), on: disk)
-            // A repeated statement may be refused although the first was not.
-            if case (.done, .done) = (state, fence), below(4) > 0 { return .fence(copy.epoch) }
-            return fence
-        case .loadVersions:
-            guard let state = disks[disk].state, bug != .blankIsNotRechecked else { return .versions([:]) }
-            return .versions([Self.child.id: state.version])
         case .loadFence: return .fence(bug == .fenceIsNotChecked ? .none : disks[disk].fence)
         case .saveWriteCounts(let counts): disks[disk].writeCounts = counts
         case .saveRoster(let news, let floor):

@@ -43,6 +43,30 @@ struct WakeHintTests {
         #expect(hint.verdict(on: copy(1, due: nil), at: later) == .remove(version: hint.version))
     }
 
+    @Test("the hint of a near timer is left to the sweeps, and is never later than its timer")
+    func near() {
+        let wall = WallTime(0).later(by: .seconds(125))
+        let times = [0, 125_200, 127_000, 127_001].map { WakeHint("a", time: $0, version: []).forSweeps(at: wall).time }
+        #expect(times == [0, 120_000, 120_000, 127_001])
+    }
+
+    @Test("each time has one reader, and many nodes sweep in turn", arguments: [1, 3, 24])
+    func shares(count: Int) {
+        let members = (0..<count).map { Member(name: NodeName("n\($0)"), incarnation: Incarnation(rawValue: 1)) }
+        let shares = members.map { TimerShare(of: $0.name, among: members) }
+        for time in stride(from: UInt64(0), to: 5_000, by: 37) {
+            let hint = WakeHint("a", time: time, version: [])
+            #expect(shares.count { $0.has(hint, at: 0) } == 1 && shares.count { $0.part(of: time...time) != nil } == 1)
+            #expect(shares.allSatisfy { $0.has(hint, at: WallTime(0).later(by: .seconds(9))) })
+        }
+        let pauses = members.map { member in
+            var index = TimerIndex()
+            index.see(members, sharingOn: member.name)
+            return index.didSweep(0...1_000, TimerIndex.Pass(), took: .zero)
+        }
+        #expect(Set(pauses).count == (count == 24 ? 24 : 1) && pauses.min() ?? .zero <= .milliseconds(6_500))
+    }
+
     @Test("a missing hint is written so that no tombstone refuses it")
     func repair() {
         let hint = WakeHint("a", time: 1, version: [1])

@@ -207,38 +207,6 @@ import Testing
         }
     }
 
-    @Test(
-        "an offer is invisible to reads, and the pieces before it go only once it is saved", arguments: [true, false],
-        [true, false])
-    func offer(takesState: Bool, takesFence: Bool) throws {
-        var plan = StorePlan(isShared: true)
-        func copy(under time: UInt64, bytes: Int) -> FoundCopy {
-            let epoch = Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1)))
-            let gate = GateCopy(epoch: epoch, version: time, since: epoch)
-            var state = HandedState(
-                bytes: .init(repeating: 1, count: bytes), stateVersion: HandedState.recordVersion, gate: gate)
-            state.isJournal = true
-            return FoundCopy(state: state, number: 0)
-        }
-        func add(_ request: StoreRequest, for ticket: StoreTicket) throws {
-            let write = try StoredForm.write(request, for: ticket, at: 0) { .none }
-            plan.add(try #require(write))
-        }
-        let (old, new) = (copy(under: 1, bytes: Limits.journalPieceBytes + 1), copy(under: 2, bytes: 10_000))
-        try add(.saveState("c", old), for: .none)
-        while plan.take(in: .main, at: 0) != nil { _ = plan.written(in: .main, took: .zero) { _ in .done } }
-        try add(.offerState("c", new, read: old.version), for: .offer(1))
-        let (unwritten, batch) = (plan.unwritten(.state("c")), plan.take(in: .main, at: 0) ?? [])
-        #expect(unwritten == nil && batch.map(\.key) == [.state("c"), .fence("c")])
-        #expect(batch.map(\.replacesUpTo) == [old.version, nil])
-        let outcome = plan.written(in: .main, took: .zero) {
-            ($0 == .state("c") ? takesState : takesFence) ? .done : .refused
-        }
-        let isSaved = if case .storeAnswered(.offer(1), .fence)? = outcome.answers.first { true } else { false }
-        let deleted = (plan.take(in: .main, at: 0) ?? []).filter(\.isDeletion)
-        #expect(isSaved == (takesState && takesFence) && deleted.count == (takesState ? 2 : 0))
-    }
-
     @Test("a store that refuses nothing still gets its saves")
     func neverRefusing() {
         var (plan, writes) = (StorePlan(isShared: true, marks: WriteMarks(run: 1)), 0)

@@ -157,7 +157,6 @@ struct EntityCases {
             let database = try Database.empty(on: port)
             let keepers = try Keepers(way, database: database)
             try database.seed(2 * count, through: keepers)
-            try await Task.sleep(for: Limits.fencingFirst)  // Wakes take a slower way after a node has joined.
             return try Alarms(keepers, among: 2 * count).measure(count)
         }
         compare("entities: wakes, \(way)", to: "postgres", goal: 0.35)

@@ -30,32 +30,14 @@
             try await node.run { try await body(hub) }
         }
 
-        /// Reads new ids until one leaves no row. A hub that has just begun still fences first.
-        private func unwrittenID(in hub: Hub, _ database: TestDatabase, prefix: String) async throws -> String {
-            for attempt in 0..<600 {
-                let id = "\(prefix)\(attempt)"
-                let count = try? await hub[Turnstile.self, id].count
-                let rows = "select count(*) from process_hub_records where child = 'Turnstile:\(id)'"
-                if count == 0, try await database.execute(rows) == "0" { return id }
-                try await Task.sleep(for: .milliseconds(200))
-            }
-            throw EveryReadWrites()
-        }
-
-        private struct EveryReadWrites: Error {}
-
-        @Test(
-            "a read of a new id writes nothing, and its instance neither hides, replaces nor erases a later state",
-            .live)
-        func unfencedWakes() async throws {
+        @Test("the instance of an id without a state neither hides, replaces nor erases a later state", .live)
+        func rivalWakes() async throws {
             let database = try await TestDatabase()
             try await runAlone("a", on: database) { first in
                 try await runAlone("b", on: database) { second in
                     for step in ["read", "pass", "close"] {
-                        // The second instance has the later epoch, and has read before the first one saves.
-                        let id = try await unwrittenID(in: first, database, prefix: step)
-                        let (early, late) = (first[Turnstile.self, id], second[Turnstile.self, id])
-                        _ = try await unwrittenID(in: second, database, prefix: "settled-\(step)")
+                        let (early, late) = (first[Turnstile.self, step], second[Turnstile.self, step])
+                        try await eventually { (try? await early.count) == 0 }
                         _ = try? await late.count
                         try await eventually { (try? await withIdempotencyKey("1") { try await early.pass() }) != nil }
                         switch step {
