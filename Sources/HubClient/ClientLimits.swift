@@ -10,6 +10,8 @@ package enum ClientLimits {
     static let clockTime = Duration.seconds(600)
     /// Feeds that are added or removed within this time reopen their stream once.
     static let gatherTime = Duration.milliseconds(20)
+    /// How long a command that is answered waits for the client's lists.
+    static let listTime = Duration.seconds(1)
     /// A stream that ends in good order after this long is reopened without a pause.
     static let steadyTime = Duration.seconds(20)
     /// The JSON of one answer, snapshot or event.

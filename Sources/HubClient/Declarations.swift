@@ -41,6 +41,17 @@ public struct Live<Value: Codable & Sendable, Event: Codable & Sendable>: Sendab
     public init(_ name: String) where Value == Event { self.init(name) { $0 = $1 } }
 }
 
+/// The result of a query, which the server sends again whenever it changes.
+///
+/// When a client's command returns, each of that client's lists shows it, or says that it is not live.
+public struct LiveList<Input: Codable & Sendable, Value: Codable & Sendable>: Sendable {
+    /// Its name on the wire, which installed apps rely on.
+    public let name: String
+
+    /// Declares a list. A name has 1 to 64 printable ASCII characters, without spaces.
+    public init(_ name: String) { self.name = name }
+}
+
 /// A value for those who follow a process at this moment, such as a cursor. It is never saved, and may be dropped.
 public struct Signal<Value: Codable & Sendable>: Sendable {
     /// Its name on the wire, which installed apps rely on.

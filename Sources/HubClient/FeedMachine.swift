@@ -11,6 +11,8 @@ public struct LiveState<Value: Sendable>: Sendable {
 
     /// Whether there is a value, and a gateway is passing on its events.
     public var isLive: Bool { value != nil && failure == nil }
+    /// Grows with each state of one feed.
+    var number = 0
 }
 
 /// Keeps a live value and the cursor of the events that it includes.
@@ -25,6 +27,11 @@ package struct FeedMachine<Value: Codable & Sendable, Event: Codable & Sendable>
     package init(_ live: Live<Value, Event>, of id: String, for client: String? = nil) {
         self.live = live
         request = Wire.Feed(name: live.name, id: id, signals: live.listening.isEmpty ? nil : client)
+    }
+
+    package init(_ list: LiveList<some Any, Value>, input: String, for client: String) where Event == Value {
+        live = Live(list.name)
+        request = Wire.Feed(name: list.name, id: input, signals: client)
     }
 
     /// - Returns: `false` if the stream must be reopened for a snapshot.

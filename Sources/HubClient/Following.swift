@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Foundation
 public import Observation
 
-/// A ``Live`` value that a view observes.
+/// A ``Live`` value or a ``LiveList`` that a view observes.
 @MainActor @Observable
 public final class Following<Value: Codable & Sendable> {
     /// The latest value, which stays while the client is offline; `nil` before the first snapshot.
@@ -13,6 +14,7 @@ public final class Following<Value: Codable & Sendable> {
     public private(set) var failure: String?
     @ObservationIgnored private var subject: [String] = []
     @ObservationIgnored private var calls = 0
+    @ObservationIgnored private var shown = 0
 
     /// Creates an object that follows nothing yet.
     public init() {}
@@ -24,15 +26,47 @@ public final class Following<Value: Codable & Sendable> {
     ///   - id: names the process.
     ///   - client: connects to the gateway. Its errors show in ``failure``.
     public func follow<Event>(_ live: Live<Value, Event>, of id: String, with client: GatewayClient) async {
-        calls += 1
-        let (call, subject) = (calls, [live.name, id, client.connection.user])
+        let call = begin([live.name, id, client.connection.user])
+        await show(client.follow(live, of: id), as: call)
+    }
+
+    /// Keeps the value of a list current until the task is cancelled, or a later call takes over.
+    ///
+    /// - Parameters:
+    ///   - list: what to follow.
+    ///   - input: the list's input.
+    ///   - client: connects to the gateway. When one of its commands returns, the value has it, or is not live.
+    public func follow<Input>(_ list: LiveList<Input, Value>, _ input: Input, with client: GatewayClient)
+        async
+    {
+        let json = String(decoding: (try? Wire.encode(input)) ?? Data(), as: UTF8.self)
+        let call = begin([list.name, json, client.connection.user])
+        await show(client.streams.follow(list, input) { await self.show($0, as: call) }, as: call)
+    }
+
+    /// Keeps the value of a list without an input current.
+    public func follow(_ list: LiveList<Nothing, Value>, with client: GatewayClient) async {
+        await follow(list, Nothing(), with: client)
+    }
+
+    private func begin(_ subject: [String]) -> Int {
         if subject != self.subject { value = nil }
-        (self.subject, isLive, failure) = (subject, false, nil)
-        for await state in await client.follow(live, of: id) {
+        (self.subject, isLive, failure, shown) = (subject, false, nil, 0)
+        calls += 1
+        return calls
+    }
+
+    private func show(_ states: AsyncStream<LiveState<Value>>, as call: Int) async {
+        for await state in states {
             guard call == calls else { return }
-            if let latest = state.value { value = latest }
-            (isLive, failure) = (state.isLive, state.failure)
+            show(state, as: call)
         }
-        if call == calls { isLive = false }
+        if call == calls { (isLive, shown) = (false, .max) }
+    }
+
+    private func show(_ state: LiveState<Value>, as call: Int) {
+        guard call == calls, state.number >= shown else { return }
+        if let latest = state.value { value = latest }
+        (isLive, failure, shown) = (state.isLive, state.failure, state.number)
     }
 }

@@ -9,7 +9,7 @@ public import Foundation
 /// Calls and follows processes through a gateway, for one user. Make one when the user signs in, and share it.
 public struct GatewayClient: Sendable {
     let connection: Connection
-    private let streams: Streams
+    let streams: Streams
     private let signals: SignalQueue
 
     /// Creates a client. It connects when it is first used.
@@ -102,6 +102,18 @@ public struct GatewayClient: Sendable {
         await streams.follow(live, of: id)
     }
 
+    /// The states of a list, until the task is cancelled or nothing holds the sequence. For a view, use ``Following``.
+    public func follow<Input, Value>(_ list: LiveList<Input, Value>, _ input: Input) async
+        -> AsyncStream<LiveState<Value>>
+    {
+        await streams.follow(list, input)
+    }
+
+    /// The states of a list without an input.
+    public func follow<Value>(_ list: LiveList<Nothing, Value>) async -> AsyncStream<LiveState<Value>> {
+        await follow(list, Nothing())
+    }
+
     /// Sends a signal to the other followers of a process. It returns at once, and is never repeated.
     ///
     /// - Parameters:
@@ -117,6 +129,6 @@ public struct GatewayClient: Sendable {
 
     private func perform(_ call: Wire.Call, _ input: some Encodable, _ time: Duration) async -> Reply {
         guard let json = try? Wire.encode(input) else { return Reply(Wire.Fault("unencodableArguments")) }
-        return await connection.perform(call, input: json, within: time)
+        return await streams.showing(call) { await connection.perform($0, input: json, within: time) }
     }
 }

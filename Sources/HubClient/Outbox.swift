@@ -22,6 +22,7 @@ public actor Outbox {
     }
 
     private let connection: Connection
+    private let streams: Streams
     private let folder: OutboxFolder
     private var entries: [OutboxEntry]
     /// The ids to which a command is on its way.
@@ -33,6 +34,7 @@ public actor Outbox {
     /// - Throws: if the folder cannot be made or read.
     public init(_ client: GatewayClient, in folder: URL) throws {
         connection = client.connection
+        streams = client.streams
         self.folder = OutboxFolder(of: client.connection.user, in: folder)
         entries = try self.folder.load()
     }
@@ -113,8 +115,10 @@ public actor Outbox {
         var verdict = attempts.verdict
         if seconds > 0 {
             let call = Wire.Call(name: entry.name, id: entry.id, key: entry.ticket.uuidString, born: entry.born)
-            verdict = await connection.perform(call, input: entry.input, attempts, within: .seconds(seconds)) { born in
-                try await self.change(entry.ticket) { $0.born = born }
+            verdict = await streams.showing(call) { [connection] call in
+                await connection.perform(call, input: entry.input, attempts, within: .seconds(seconds)) { born in
+                    try await self.change(entry.ticket) { $0.born = born }
+                }
             }
         }
         if Task.isCancelled, let fault = verdict.fault, fault.outcome != .executed { return }

@@ -11,6 +11,7 @@ actor Streams {
 
     private let connection: Connection
     private let transport: Transport
+    private let shown = Waiters()
     private var streams: [UUID: Stream] = [:]
 
     init(_ connection: Connection, over transport: @escaping Transport) {
@@ -19,12 +20,59 @@ actor Streams {
     }
 
     func follow<Value, Event>(_ live: Live<Value, Event>, of id: String) -> AsyncStream<LiveState<Value>> {
+        follow(FeedMachine(live, of: id, for: connection.name), isList: false)
+    }
+
+    /// - Parameter show: gets the state before a command returns, which the sequence may pass on only later.
+    func follow<Value>(
+        _ list: LiveList<some Any, Value>, _ input: some Encodable & Sendable,
+        show: @escaping @Sendable (LiveState<Value>) async -> Void = { _ in }
+    ) -> AsyncStream<LiveState<Value>> {
+        guard let json = try? Wire.encode(input) else {
+            return AsyncStream { $0.yield(LiveState(failure: "unencodableArguments")) }
+        }
+        let machine = FeedMachine(list, input: String(decoding: json, as: UTF8.self), for: connection.name)
+        return follow(machine, isList: true, show: show)
+    }
+
+    private func follow<Value, Event>(
+        _ machine: FeedMachine<Value, Event>, isList: Bool,
+        show: @escaping @Sendable (LiveState<Value>) async -> Void = { _ in }
+    ) -> AsyncStream<LiveState<Value>> {
         let (states, source) = AsyncStream.makeStream(of: LiveState<Value>.self, bufferingPolicy: .bufferingNewest(1))
         let name = streams.first { $0.value.feeds.count < ClientLimits.feedsInStream }?.key ?? UUID()
-        let feed = TypedFollower(FeedMachine(live, of: id, for: connection.name), source)
+        let feed = TypedFollower(machine, source, isList: isList, show: show)
         source.onTermination = { [feed = ObjectIdentifier(feed)] _ in Task { await self.remove(feed, from: name) } }
         change(name) { $0.append(feed) }
         return states
+    }
+
+    /// Sends a command, and returns once each list shows it or is not live.
+    func showing(_ call: Wire.Call, send: @Sendable (Wire.Call) async -> Reply) async -> Reply {
+        let lists = streams.flatMap { name, stream in stream.feeds.filter(\.isList).map { (stream: name, feed: $0) } }
+        guard let key = call.key, !lists.isEmpty else { return await send(call) }
+        var call = call
+        call.lists = connection.name
+        for list in lists { list.feed.unshown.insert(key) }
+        defer { for list in lists { list.feed.unshown.remove(key) } }
+        let reply = await send(call)
+        guard reply.fault == nil else { return reply }
+        _ = try? await withTimeLimit(ClientLimits.listTime) { await self.untilShown(key) }
+        for (name, feed) in lists {
+            if feed.lacks(key) {
+                feed.fail("behind")
+                // The first result of a new stream has the command.
+                change(name) { _ in }
+            }
+            await feed.showing()
+        }
+        return reply
+    }
+
+    private func untilShown(_ key: String) async {
+        while !Task.isCancelled, streams.values.contains(where: { $0.feeds.contains { $0.lacks(key) } }) {
+            await shown.wait()
+        }
     }
 
     private func remove(_ feed: ObjectIdentifier, from name: UUID) {
@@ -81,6 +129,7 @@ actor Streams {
                     guard feeds[index].take(message) else { return nil }
                     hasWorked = true
                 }
+                shown.wake()
             }
         }
         return hasWorked ? nil : "unreachable"
@@ -90,20 +139,53 @@ actor Streams {
 /// A ``FeedMachine`` of any type, with its reader.
 private protocol Follower: AnyObject {
     var request: Wire.Feed { get }
+    var isList: Bool { get }
+    /// The keys of the commands under way that the gateway has not yet said are in the list.
+    var unshown: Set<String> { get set }
+    /// Passes the present state to the list's view.
+    var showing: @Sendable () async -> Void { get }
+    func lacks(_ key: String) -> Bool
     func take(_ message: EventParser.Message) -> Bool
     func fail(_ code: String)
 }
 
 private final class TypedFollower<Value: Codable & Sendable, Event: Codable & Sendable>: Follower {
-    private var machine: FeedMachine<Value, Event> { didSet { source.yield(machine.state) } }
+    let isList: Bool
+    var unshown: Set<String> = []
+    private var machine: FeedMachine<Value, Event> {
+        didSet {
+            changes += 1
+            source.yield(state)
+        }
+    }
+    private var changes = 0
     private let source: AsyncStream<LiveState<Value>>.Continuation
+    private let show: @Sendable (LiveState<Value>) async -> Void
 
-    init(_ machine: FeedMachine<Value, Event>, _ source: AsyncStream<LiveState<Value>>.Continuation) {
+    init(
+        _ machine: FeedMachine<Value, Event>, _ source: AsyncStream<LiveState<Value>>.Continuation, isList: Bool,
+        show: @escaping @Sendable (LiveState<Value>) async -> Void
+    ) {
         self.machine = machine
         self.source = source
+        self.isList = isList
+        self.show = show
+    }
+
+    private var state: LiveState<Value> {
+        LiveState(value: machine.state.value, failure: machine.state.failure, number: changes)
     }
 
     var request: Wire.Feed { machine.request }
-    func take(_ message: EventParser.Message) -> Bool { machine.take(message) }
+    var showing: @Sendable () async -> Void { { [show, state] in await show(state) } }
+
+    func lacks(_ key: String) -> Bool { machine.state.isLive && unshown.contains(key) }
+
+    func take(_ message: EventParser.Message) -> Bool {
+        guard message.name == "shown" else { return machine.take(message) }
+        unshown.subtract((try? Wire.decode([String].self, at: "keys", in: message.data)) ?? [])
+        return true
+    }
+
     func fail(_ code: String) { if machine.state.failure != code { machine.state.failure = code } }
 }

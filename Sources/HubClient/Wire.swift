@@ -13,6 +13,8 @@ package enum Wire {
         package var key: String?
         /// When the first attempt left, in milliseconds since 1970 by the gateway's clock.
         package var born: Int64?
+        /// The name of a client whose lists wait to show this command.
+        package var lists: String?
 
         func body(input: Data) throws -> Data {
             try Wire.encode(self).dropLast() + Data(#","input":"#.utf8) + input + Data("}".utf8)
@@ -29,9 +31,10 @@ package enum Wire {
 
     package struct Feed: Codable, Sendable {
         package var name: String
+        /// For a list, its input as JSON.
         package var id: String
         package var after: String?
-        /// The name of a client that wants signals. It does not get its own.
+        /// The name of a client that wants signals. It does not get its own. For a list, it wants to hear of its commands.
         package var signals: String?
     }
 

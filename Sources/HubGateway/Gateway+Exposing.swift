@@ -51,7 +51,7 @@ extension Gateway.Processes {
         guard Refusal.self == Never.self || Self.lists(Refusal.self) else {
             throw Self.mistake("\(command.name): add \(Refusal.self) to the `errors` of \(Kind.kind)")
         }
-        try add(
+        try gateway.add(
             command.name,
             .call { call, json, caller in
                 let (key, born) = try Self.key(of: call, from: caller)
@@ -97,7 +97,7 @@ extension Gateway.Processes {
         _ lookup: Lookup<Input, Output>, allow: @escaping Rule,
         run: @escaping @Sendable (Kind, Input, User) async throws -> Output
     ) throws(HubError) {
-        try add(
+        try gateway.add(
             lookup.name,
             .call { call, json, caller in
                 try await answer(call, json, caller, allow) { try await run($0, $1, caller.user) }
@@ -134,7 +134,7 @@ extension Gateway.Processes {
     ) throws(HubError) where Kind: Publishing {
         let tracksPresence = Kind.self is any PresenceTracking.Type
         let shared = SharedEvents(Kind.eventRetention)
-        try add(
+        try gateway.add(
             live.name,
             .live { feed, caller in
                 let process: Kind
@@ -175,16 +175,6 @@ extension Gateway.Processes {
         if idsNameKind { return true }
         guard process.id.hub == gateway.hub.id else { return false }
         return try await gateway.hub.kind(of: process.id.child) == Kind.kind
-    }
-
-    func add(_ name: String, _ endpoint: Gateway.Endpoint) throws(HubError) {
-        guard name.isWord(atMost: GatewayLimits.nameBytes) else {
-            throw Self.mistake("\"\(name)\" must be 1 to \(GatewayLimits.nameBytes) ASCII characters without spaces")
-        }
-        try gateway.endpoints.withLock { endpoints throws(HubError) in
-            guard endpoints[name] == nil else { throw Self.mistake("\(name) is exposed twice") }
-            endpoints[name] = endpoint
-        }
     }
 
     /// The only way from a client's id to a process.

@@ -28,7 +28,7 @@ extension Gateway.Processes {
             guard try await isOfKind(process) else { throw GatewayFault(.notFound, "unknownProcess") }
             return process
         }
-        try add(signal.name, .signal(endpoint))
+        try gateway.add(signal.name, .signal(endpoint))
     }
 }
 

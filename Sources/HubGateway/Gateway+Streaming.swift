@@ -102,9 +102,13 @@ struct FeedWriter: Sendable {
     }
 
     func write(_ event: String, _ fields: [String: any Encodable] = [:]) async throws {
+        await stream.write(try self.event(event, fields))
+    }
+
+    func event(_ event: String, _ fields: [String: any Encodable]) throws -> ByteBuffer {
         var buffer = ByteBuffer(string: "event: \(event)\ndata: ")
         buffer.writeBytes(try JSONObject(fields.merging(["index": index]) { $1 }).encoded())
         buffer.writeString("\n\n")
-        await stream.write(buffer)
+        return buffer
     }
 }

@@ -35,6 +35,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     let endpoints = Mutex<[String: Endpoint]>([:])
     let attendance = Attendance()
     let quotas: Mutex<Quotas<OpenStream>>
+    private let groups = Mutex<[GroupLimit<User>]>([])
     private let logRate = Throttle(rate: GatewayLimits.logLinesPerSecond, burst: GatewayLimits.logLinesPerSecond)
     /// Apart from `logRate`, so that the mistakes of clients cannot hide the failures of the server.
     private let mistakeRate = Throttle(rate: GatewayLimits.mistakeLinesPerSecond, burst: GatewayLimits.mistakeLineBurst)
@@ -82,6 +83,28 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     /// How many streams are open on this node. One whose client has gone may count for 20 more seconds.
     public var openStreams: Int { quotas.withLock { $0.streams } }
 
+    func add(_ name: String, _ endpoint: Endpoint) throws(HubError) {
+        func mistake(_ why: String) -> HubError { HubError(.invalidConfiguration, why, outcome: .notExecuted) }
+        guard name.isWord(atMost: GatewayLimits.nameBytes) else {
+            throw mistake("\"\(name)\" must be 1 to \(GatewayLimits.nameBytes) ASCII characters without spaces")
+        }
+        try endpoints.withLock { endpoints throws(HubError) in
+            guard endpoints[name] == nil else { throw mistake("\(name) is exposed twice") }
+            endpoints[name] = endpoint
+        }
+    }
+
+    /// Limits the calls and new streams of all users who have the same key, such as a tenant, on this node.
+    ///
+    /// It applies beside the limit of each user, and beside any other that you add.
+    ///
+    /// - Parameters:
+    ///   - rate: five seconds' worth may come at once.
+    ///   - key: returns `nil` for a user to whom the limit does not apply.
+    public func limit(requestsPerSecond rate: Double, by key: @escaping @Sendable (User) -> String?) {
+        groups.withLock { $0.append(GroupLimit(rate: rate, key: key)) }
+    }
+
     private func admit(_ user: User?, isSignal: Bool, _ logger: Logger) throws -> Caller {
         guard let user else { throw GatewayFault.unauthorized }
         let account = Wire.escape(user.id.description) { $0.isVisible && $0 != UInt8(ascii: "%") }
@@ -93,6 +116,9 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         try quotas.withLock {
             try isSignal ? $0.admitSignal(of: account, at: .now) : $0.admitRequest(of: account, at: .now)
         }
+        guard isSignal || groups.withLock(\.self).allSatisfy({ $0.admits(user, at: .now) }) else {
+            throw GatewayFault.tooMany
+        }
         return Caller(user: user, account: account, logger: logger)
     }
 
@@ -102,7 +128,9 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         try check(call.user, is: caller)
         do {
             guard case .call(let run) = endpoints.withLock({ $0[call.name] }) else { throw GatewayFault.unknownName }
-            return Response(json: try await run(call, json, caller))
+            let answer = try await run(call, json, caller)
+            showInLists(call, of: caller)
+            return Response(json: answer)
         } catch {
             return report(GatewayFault(calling: error), of: call.name, to: caller.logger).response
         }
@@ -127,10 +155,14 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         } catch {
             throw error is NIOTooManyBytesError ? tooLarge : GatewayFault(.requestTimeout, "badRequest", retry: true)
         }
+        try check(json)
+        return json
+    }
+
+    func check(_ json: Data) throws(GatewayFault) {
         // Foundation would also take UTF-16, whose depth we cannot count.
         let hasZero = json.withUnsafeBytes { $0.contains(0) }
         guard !hasZero, nestingDepth(of: json) <= GatewayLimits.bodyDepth else { throw .bad }
-        return json
     }
 
     func report(_ fault: GatewayFault, of name: String? = nil, to logger: Logger) -> GatewayFault {

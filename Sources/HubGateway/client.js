@@ -6,10 +6,12 @@
 /** @typedef {{ name?: string, property?: string }} Mistake */
 /** @typedef {{ code: string, outcome: string, retry: boolean, value?: unknown } & Mistake} Fault */
 /** @typedef {{ error?: Fault, result?: unknown }} Reply */
-/** @typedef {{ name: string, id: string, input: unknown, user?: string, key?: string, born?: number }} Call */
+/** @typedef {{ name: string, id: string, input: unknown, user?: string, key?: string, born?: number }} Order */
+/** @typedef {Order & { lists?: string }} Call */
 /** @typedef {{ text: string | null | undefined, isRejected?: boolean }} Token */
 /** @typedef {{ name: string, id: string, after?: string, signals?: string }} Wanted */
-/** @typedef {Wanted & { failure?: string | null, on: Handlers<any, any>, outputs: Outputs }} Feed */
+/** @typedef {Map<string, () => void>} Unshown By key, the commands that a list may lack, and whom to tell. */
+/** @typedef {Wanted & { failure?: string | null, on: Handlers<any, any>, outputs: Outputs, unshown?: Unshown }} Feed */
 
 /**
  * What one attempt of an activity has reported so far.
@@ -65,6 +67,8 @@
  */
 
 const limits = { attempt: 15e3, silence: 30e3, clock: 600e3, gather: 20, party: 50, feeds: 64, line: (8 << 20) + 7 };
+/** How long a command that is answered waits for the client's lists. */
+const listTime = 1e3;
 /** A stream that ends in good order `after` so long is reopened at once, `until` its party is so old. */
 const renewal = { after: 20e3, until: 600e3 };
 /** A member asks a host that has been quiet for so many ticks, and then ousts it. */
@@ -98,12 +102,33 @@ export function connect(url, options = {}) {
     /** @type {Stream[]} */
     const streams = [];
     const queue = new SignalQueue(connection);
+
+    /** @param {Feed} feed */
+    function add(feed) {
+        const stream = streams.find(({ feeds }) => feeds.length < limits.feeds) || new Stream(connection);
+        if (!streams.includes(stream)) streams.push(stream);
+        stream.carry([...stream.feeds, feed]);
+        return () => stream.carry(stream.feeds.filter((other) => other !== feed));
+    }
+
     return {
         /**
          * Sends a command until the outcome is known. It takes effect at most once. Rejects with a CallError.
+         * When it resolves, each list shows the command, or has said that it is not live.
          * @param {string} name @param {string} id @param {unknown} [input] @param {CallOptions} [how]
          */
-        call: (name, id, input = {}, how = {}) => connection.perform({ name, id, input, key: randomName() }, how),
+        async call(name, id, input = {}, how = {}) {
+            const key = randomName();
+            const lists = streams.flatMap((stream) => stream.expect(key));
+            try {
+                const call = { name, id, input, key, lists: lists.length > 0 ? queue.client : undefined };
+                const result = await connection.perform(call, how);
+                await Promise.all(lists.map((list) => list.shown()));
+                return result;
+            } finally {
+                for (const list of lists) list.forget();
+            }
+        },
 
         /**
          * Asks a process, and repeats the request as for a command.
@@ -125,12 +150,21 @@ export function connect(url, options = {}) {
          * @returns {() => void} Stops following.
          */
         follow(name, id, on) {
-            const stream = streams.find(({ feeds }) => feeds.length < limits.feeds) || new Stream(connection);
-            if (!streams.includes(stream)) streams.push(stream);
             const signals = on.signal || on.output ? queue.client : undefined;
-            const feed = { name: String(name), id: String(id), signals, on, outputs: new Outputs(on) };
-            stream.carry([...stream.feeds, feed]);
-            return () => stream.carry(stream.feeds.filter((other) => other !== feed));
+            return add({ name: String(name), id: String(id), signals, on, outputs: new Outputs(on) });
+        },
+
+        /**
+         * Follows a list, and never gives up. `value` gets each result, and `status` is as for a live value.
+         * @template Value
+         * @param {string} name @param {unknown} input
+         * @param {{ value: (value: Value) => void, status?: (failure: string | null) => void }} handlers
+         * @returns {() => void} Stops following.
+         */
+        list(name, input = {}, { value, status }) {
+            const [id, on] = [JSON.stringify(input, withDatesAsNumbers), { snapshot: value, event: value, status }];
+            const outputs = new Outputs(on);
+            return add({ name: String(name), id, signals: queue.client, on, outputs, unshown: new Map() });
         },
     };
 }
@@ -413,6 +447,28 @@ class Stream {
         });
     }
 
+    /**
+     * Prepares its lists for a command, because the gateway's word may come before the command's answer.
+     * @param {string} key
+     */
+    expect(key) {
+        return this.feeds.flatMap((feed) => {
+            const { unshown } = feed;
+            if (!unshown) return [];
+            const told = new AbortController();
+            unshown.set(key, () => told.abort());
+            const lacks = () => !told.signal.aborted && feed.failure === null && this.feeds.includes(feed);
+            const shown = async () => {
+                if (lacks()) await sleep(listTime, told.signal);
+                if (!lacks()) return;
+                tell(feed, "behind");
+                // The first result of a new stream has the command.
+                this.carry(this.feeds);
+            };
+            return [{ shown, forget: () => unshown.delete(key) }];
+        });
+    }
+
     /** @returns {Wanted[]} */
     get wanted() {
         return this.feeds.map(({ name, id, after, signals }) => ({ name, id, after, signals }));
@@ -426,6 +482,8 @@ class Stream {
         if (name === "signal") {
             succeeds(() => feed.on.signal && feed.on.signal({ name: data.name, value: data.value, user: data.user }));
         }
+        const { unshown } = feed;
+        if (name === "shown" && unshown) unshown.forEach((told, key) => data.keys.includes(key) && told());
         feed.outputs.take(name, data);
         this.failures = 0;
         return true;

@@ -17,8 +17,12 @@ extension PostgresStore: FieldIndexing {
         var answer = IndexAnswer()
         var counts: [Int: Int] = [:]
         let isSplit = searches.count + prefixes.count > 1
-        let statement = Schema.finding(searches: searches.count, listings: prefixes.count)
-        for row in try await database.query(statement, all + prefixes.map { .bytes($0) }, columns: isSplit ? 4 : 3) {
+        let isSum = searches.contains(where: \.isSum)
+        let finding = Schema.finding(searches: searches.count, listings: prefixes.count)
+        let statement = isSum ? Schema.summing(finding) : finding
+        for row in try await database.query(
+            statement, all + prefixes.map { .bytes($0) }, columns: isSplit && !isSum ? 4 : 3)
+        {
             switch String(decoding: row[0], as: UTF8.self) {
             case "match":
                 let search = isSplit ? number(row[3]) : 0
@@ -26,6 +30,7 @@ extension PostgresStore: FieldIndexing {
                 counts[search, default: 0] += 1
                 if counts[search] == searches.dropFirst(search).first?.limit { answer.ends[search] = row[1] }
             case "value": answer.values[row[2], default: []].append(Array(row[1].dropFirst(row[2].count)))
+            case "sum": answer.sums.append((row[1], String(decoding: row[2], as: UTF8.self)))
             case "gap": answer.gaps.append(child(at: row[1]))
             default: answer.count += number(row[1])
             }
@@ -34,13 +39,14 @@ extension PostgresStore: FieldIndexing {
     }
 
     private func parameters(of search: IndexSearch) -> [PostgresParameter] {
-        let (tests, how) = (search.tests, search.limit == nil ? "count" : search.isDescending ? "down" : "up")
+        let (tests, limit) = (search.tests, search.isSum ? Int.max : search.limit)
+        let how = limit == nil ? "count" : search.isDescending ? "down" : "up"
         return [
             .number(Int64(Limits.scannedEntities + 1)), .bytes(search.range.low), .bytes(search.range.high),
             .list(tests.map(\.needle)), .list(tests.map(\.range.low)), .list(tests.map(\.range.high)),
             .list(tests.map { $0.isInside ? Array("y".utf8) : [] }), .bytes(Array(how.utf8)),
             .number(Int64(search.cut ?? 0)), .bytes(search.sortTag), .bytes(search.after),
-            .number(Int64(search.limit ?? 0)), .number(Int64(search.stateBytes)),
+            .number(Int64(limit ?? 0)), .number(Int64(search.stateBytes)),
         ]
     }
 

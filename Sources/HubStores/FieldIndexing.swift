@@ -49,6 +49,8 @@ package struct IndexAnswer: Sendable {
     /// By their prefix.
     package var values: [[UInt8]: [[UInt8]]] = [:]
     package var count = 0
+    /// See ``QueryMachine/summed(_:_:)``.
+    package var sums: [(value: [UInt8], amount: String)] = []
     package var gaps: [ChildID] = []
 
     package init() {}

@@ -106,7 +106,7 @@ struct Site: Sendable {
         var options = TestCluster.Options()
         if allowsTransactions { options.callDeadline = .seconds(600) }
         try await withTestCluster(nodes: nodes, store: .shared, options: options) {
-            $0.processes = [Pad.self, Lounge.self, Studio.self]
+            $0.processes = [Pad.self, Lounge.self, Studio.self, Chore.self]
             $0.activities = [Dictate.self]
             $0.allowsTransactions = allowsTransactions
             if allowsTransactions { $0.processes.append(Jar.self) }

@@ -96,3 +96,36 @@ test("an output skips repeats, shows gaps, and ends with its attempt", async () 
     });
     assert.deepEqual([...seen, user, value], ["0ab", "0abc", "9j", "9j!", "0x", "0x!", "bob", 7]);
 });
+
+for (const isTold of [true, false]) {
+    test(`a command returns once its list ${isTold ? "shows it" : "says that it is behind"}`, async () => {
+        const seen = [];
+        let write;
+        const fetch = async (url, { body }) => {
+            if (url.endsWith("time")) return new Response('{"now":1000}');
+            const { key, lists, follow } = JSON.parse(body);
+            if (follow) {
+                assert.equal(follow[0].id, '{"open":true}');
+                return new Response(new ReadableStream({
+                    start(source) {
+                        write = (name, data) => source.enqueue(Buffer.from(`event: ${name}\ndata: ${JSON.stringify({ ...data, index: 0 })}\n\n`));
+                        write("snapshot", { cursor: "", value: "old" });
+                    },
+                }));
+            }
+            if (isTold && lists) {
+                setTimeout(() => {
+                    write("snapshot", { cursor: "", value: "new" });
+                    write("shown", { keys: [key] });
+                }, 20);
+            }
+            return new Response('{"outcome":"executed","result":1}');
+        };
+        const hub = connect("/hub", { fetch });
+        const stop = hub.list("cards", { open: true }, { value: (value) => seen.push(value), status: (code) => seen.push(code) });
+        while (seen.length < 2) await sleep(5);
+        await hub.call("add", "a");
+        stop();
+        assert.deepEqual(seen, ["old", null, isTold ? "new" : "behind"]);
+    });
+}

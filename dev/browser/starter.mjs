@@ -65,6 +65,7 @@ async function usePage(page) {
     await write("milk");
     await start(0);
     await shows("milk");
+    await shows("The fullest notebooks: 2 (yours)");
     await page.goto(url(0));
     await shows("<b>tea</b>");
     await click("li button");
@@ -103,6 +104,14 @@ async function stopAmidRequests(index) {
     await stopped;
 }
 
+/** Two tabs on one node follow the list of the fullest notebooks, which is their user's. */
+async function openTabs(session) {
+    const browser = await Browser.open("127.0.0.1");
+    await browser.goto(url(0));
+    await browser.run((text) => localStorage.setItem("starter.session", text), JSON.stringify(session));
+    return { browser, tabs: [await browser.tab(url(0)), await browser.tab(url(0))] };
+}
+
 async function deploy() {
     ask("certs", "tls", "a", "b", "c");
     await Promise.all([0, 1, 2].map((index) => startMember(index)));
@@ -111,14 +120,22 @@ async function deploy() {
     const anyNode = (path, options) => fetch(url(Math.floor(Math.random() * 3)) + path, options);
     const sessions = await Promise.all([..."uvwxyz"].map(async (name) =>
         (await anyNode("/sign-up", { method: "POST", body: form(name) })).json()));
+    const { browser, tabs } = await openTabs(sessions[0]);
     let isOver = false;
     const writers = sessions.map(async ({ user, token }) => {
         const hub = connect("/hub", { user, token: () => token, fetch: anyNode });
+        const list = { ranks: [], failure: "unreachable" };
+        const stopList = hub.list("notes.fullest", {}, {
+            value(ranks) { list.ranks = ranks; },
+            status(failure) { list.failure = failure; },
+        });
         for (let count = 1; ; count++, await sleep(200)) {
             const isLast = isOver;
             assert.equal(await hub.call("notes.add", user, "tea"), count);
+            assert(list.failure || list.ranks[0].notes > 0, "a list lacks its client's command");
+            if (isLast) return stopList() ?? 2 * count - 1;
             await hub.call("notes.remove", user, count);
-            if (isLast) return 2 * count;
+            assert(list.failure || !list.ranks.some(({ isMine, notes }) => isMine && notes > 0), "a list is outdated");
         }
     });
     execFileSync(starter, ["check-release", "--store", address], { stdio: "inherit" });
@@ -133,6 +150,13 @@ async function deploy() {
     isOver = true;
     const commands = (await Promise.all(writers)).reduce((sum, count) => sum + count);
     console.log(`${commands} commands through a deploy and a kill; none failed, was lost or counted twice`);
+    const { user, token } = sessions[0];
+    await connect("/hub", { user, token: () => token, fetch: anyNode }).call("notes.add", user, "milk");
+    for (const tab of tabs) {
+        await tab.until("the list is current", () => document.getElementById("fullest").textContent === "2 (yours), 1, 1");
+    }
+    await browser.close();
+    console.log("two tabs have followed a list through both");
     for (const index of [0, 1, 2]) await stop(index, "SIGTERM");
 }
 

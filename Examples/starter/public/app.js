@@ -68,6 +68,14 @@ function showNotebook({ user, token }) {
         },
     });
 
+    hub.list("notes.fullest", {}, {
+        /** @param {{ notes: number, isMine: boolean }[]} ranks */
+        value(ranks) {
+            const texts = ranks.map(({ notes, isMine }) => isMine ? `${notes} (yours)` : `${notes}`);
+            element("fullest").textContent = texts.join(", ");
+        },
+    });
+
     element("add").onsubmit = (event) => {
         event.preventDefault();
         const text = input.value;

@@ -19,6 +19,8 @@ package struct IndexSearch: Sendable {
     package let isDescending: Bool
     /// `nil` for a count.
     package var limit: Int?
+    /// Whether to add the values with ``sortTag``, and not to count.
+    package var isSum = false
     /// The largest state to return with its match.
     package var stateBytes = 0
 
@@ -43,6 +45,15 @@ package struct IndexPlan: Sendable {
 
     /// Whether only its state tells if, and where, a match belongs in the result.
     package func needsState(at place: [UInt8]) -> Bool { !undecided.isEmpty || FieldValue.cutText(at: place) != nil }
+
+    fileprivate mutating func sum(_ tag: [UInt8]) {
+        for place in searches.indices {
+            searches[place].isSum = true
+            searches[place].cut = nil
+            searches[place].sortTag = tag
+            searches[place].tags.append(tag)
+        }
+    }
 
     /// Asks for more matches.
     package mutating func widen() {
@@ -126,6 +137,7 @@ extension QueryMachine {
                 plan.searches += blank.following(
                     path, conditions(with: choice), flagged: flagged, sort: sort, after: start)
             }
+            if let summed = terms.summed, !plan.needsAll { plan.sum(indexed.members[summed].tag) }
             return plan
         }
     }

@@ -14,6 +14,7 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
     private(set) var after: [UInt8] = []
     private var matches: [Match] = []
     package private(set) var count = 0
+    package private(set) var sum = FieldSum()
 
     /// - Throws: ``HubError`` if the terms do not suit the fields.
     package init(_ terms: QueryTerms, of fields: FieldSet) throws(HubError) {
@@ -73,6 +74,7 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
     /// Takes an entity whose state was read.
     package mutating func read(_ child: ChildID, _ values: [FieldValue], _ payload: Payload) {
         guard accepts(values) else { return }
+        if let summed = terms.summed { sum.add(values[summed]) }
         let value = terms.sort.map { values[$0].wholeBytes } ?? []
         found(at: value + [FieldSet.space] + child.rawValue.utf8, payload)
     }
@@ -87,6 +89,17 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
     }
 
     package mutating func counted(_ matches: Int) { count += matches }
+
+    /// Takes a part of the sum from an index.
+    ///
+    /// - Parameters:
+    ///   - bytes: a value that the index cannot add; empty for those that it has added.
+    ///   - amount: how many matches have that value, or else the sum.
+    package mutating func summed(_ bytes: [UInt8], _ amount: String) {
+        guard let summed = terms.summed else { return }
+        if bytes.isEmpty { return sum.add(.decimal(amount)) }
+        sum.add(FieldValue(bytes: bytes, of: fields.shapes[summed].scalar) ?? .none, times: Int(amount) ?? 0)
+    }
 
     func precedes(_ one: [UInt8], _ other: [UInt8]) -> Bool {
         terms.isDescending ? isLess(other, one) : isLess(one, other)

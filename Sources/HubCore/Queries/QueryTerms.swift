@@ -55,6 +55,8 @@ package struct QueryTerms: Sendable {
     package var isDescending = false
     /// `nil` for a count.
     package var limit: Int? = Limits.queryPage.standard
+    /// The field whose values a count also adds.
+    package var summed: Int?
     /// What the previous page has returned.
     package var cursor: String?
 
@@ -62,6 +64,12 @@ package struct QueryTerms: Sendable {
 
     /// Whether it asks for a page of all entities by key.
     package var isPlain: Bool { conditions.isEmpty && sort == nil && limit != nil }
+
+    /// The same for equal queries of a kind, whatever the order of their conditions.
+    package var description: String {
+        let all = conditions.map { "\($0.field)\($0.comparison.rawValue)\($0.value.wholeBytes)" }
+        return "\(all.sorted()) \(sort ?? -1) \(isDescending) \(limit ?? 0)"
+    }
 
     func check(against fields: FieldSet) throws(HubError) {
         func check(_ isValid: Bool, _ rule: @autoclosure () -> String) throws(HubError) {
@@ -74,6 +82,10 @@ package struct QueryTerms: Sendable {
         for field in conditions.filter(\.comparison.isOrder).map(\.field) + [sort].compactMap(\.self) {
             let shape = fields.shapes[field]
             try check(shape.hasOrder, "\(shape.name) is a collection, and has no order")
+        }
+        if let shape = summed.map({ fields.shapes[$0] }) {
+            let isNumber = [.integer, .number, .decimal].contains(shape.scalar) && shape.operators.equal == nil
+            try check(isNumber && !shape.isList, "\(shape.name) is no plain number: add up a field of its raw value")
         }
         for condition in conditions {
             let shape = fields.shapes[condition.field]

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import DequeModule
-
 /// Gives the places that a node has for one activity to the processes that wait, in turn.
 ///
 /// A process has one entry however many activities it has, and goes to the end after each place. So it cannot crowd out
-/// others, and it may sleep while it waits.
+/// others, and it may sleep while it waits. With an urgent activity, it gets a second entry that goes first.
 package struct ActivityQueue<Waiter: Hashable & Sendable>: Sendable {
     package let places: Int
     /// The places that are offered or used.
     package private(set) var taken = 0
-    private var order: Deque<Waiter> = []
-    /// The number of each entry, also of those that are being offered a place.
-    private var numbers: [Waiter: Int] = [:]
-    private var served = 0
+    private struct Entry: Hashable, Sendable {
+        let waiter: Waiter
+        let isUrgent: Bool
+    }
+
+    private var order = UrgentFirst<Entry>()
+    /// The number of each entry among its like, also of those that are being offered a place.
+    private var numbers: [Entry: Int] = [:]
+    private var served: [Bool: Int] = [:]
     private var isClosed = false
     /// `nil` if the activity has no rate.
     package var pacer: ActivityPacer?
@@ -34,14 +37,16 @@ package struct ActivityQueue<Waiter: Hashable & Sendable>: Sendable {
     ///
     /// - Returns: how many places must become free before it gets one; 0 if it has one. Under a rate, the wait for
     ///   its slot in units of ``Limits/placeReminderStep``.
-    package mutating func ask(_ waiter: Waiter) -> Int {
+    package mutating func ask(_ waiter: Waiter, isUrgent: Bool = false) -> Int {
         if isClosed { return 1 }
-        if numbers[waiter] == nil {
-            guard order.count < Limits.queuedProcesses else { return order.count }
-            order.append(waiter)
-            numbers[waiter] = served + order.count
+        let (entry, served) = (Entry(waiter: waiter, isUrgent: isUrgent), served[isUrgent, default: 0])
+        if numbers[entry] == nil {
+            let ahead = isUrgent ? order.urgent.count : order.usual.count
+            guard ahead < Limits.queuedProcesses else { return ahead }
+            order.append(entry, isUrgent: isUrgent)
+            numbers[entry] = served + ahead + 1
         }
-        let position = max(0, numbers[waiter, default: 0] - served)
+        let position = max(0, numbers[entry, default: 0] - served)
         guard let pacer else { return max(0, position - (places - taken)) }
         return position * max(1, Int(pacer.gap / Limits.placeReminderStep.wholeNanoseconds))
     }
@@ -51,13 +56,19 @@ package struct ActivityQueue<Waiter: Hashable & Sendable>: Sendable {
     /// - Parameter wall: matters only under a rate.
     package mutating func offer(at wall: WallTime = 0) -> Waiter? {
         let isSpare = exchange(&hasSpareSlot, with: false)
-        guard taken < places, !order.isEmpty, isSpare || pacer?.takeSlot(at: wall) != false else { return nil }
-        (taken, served) = (taken + 1, served + 1)
-        return order.removeFirst()
+        guard taken < places, !order.isEmpty, isSpare || pacer?.takeSlot(at: wall) != false,
+            let entry = order.popFirst()
+        else { return nil }
+        taken += 1
+        served[entry.isUrgent, default: 0] += 1
+        return entry.waiter
     }
 
     /// Call this before the process claims its place. From now on, it gets a new entry if it asks.
-    package mutating func found(_ waiter: Waiter) { numbers[waiter] = nil }
+    package mutating func found(_ waiter: Waiter) {
+        for entry in [true, false].map({ Entry(waiter: waiter, isUrgent: $0) })
+        where numbers[entry] ?? .max <= served[entry.isUrgent, default: 0] { numbers[entry] = nil }
+    }
 
     /// The place was not claimed, as by a process that has moved away. Call ``offer(at:)`` next.
     package mutating func declined() {
@@ -69,5 +80,5 @@ package struct ActivityQueue<Waiter: Hashable & Sendable>: Sendable {
     package mutating func free() { taken -= 1 }
 
     /// The node leaves. Those that wait ask their next nodes.
-    package mutating func close() { (isClosed, order, numbers) = (true, [], [:]) }
+    package mutating func close() { (isClosed, order, numbers) = (true, UrgentFirst(), [:]) }
 }

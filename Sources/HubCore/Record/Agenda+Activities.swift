@@ -44,7 +44,7 @@ struct ActivityBook: Sendable {
 
     /// The activities of one type that wait for a place, oldest first.
     struct Line {
-        var waiting: Deque<Receiver> = []
+        var waiting = UrgentFirst<Receiver>()
         /// When to ask the node again; `nil` until it is asked.
         var reminder: WallTime?
     }
@@ -164,7 +164,9 @@ extension Agenda {
         guard activities.stages[receiver] != .queued, activities.stages.updateValue(stage, forKey: receiver) != stage
         else { return }
         if time > wall { return activities.due.add(receiver, at: Instant(nanoseconds: time)) }
-        activities.lines[send.call.method, default: ActivityBook.Line()].waiting.append(receiver)
+        activities.lines[send.call.method, default: ActivityBook.Line()].waiting.append(
+            receiver, isUrgent: send.isUrgent)
+        if send.isUrgent { activities.lines[send.call.method]?.reminder = nil }
     }
 
     /// It takes two looks to fail an attempt, because its report may be on its way, and a view may be out of date.
@@ -226,6 +228,9 @@ extension Agenda {
 // MARK: - Places and reports
 
 extension Agenda {
+    /// Whether to ask for a place ahead of other processes.
+    package func hasUrgent(_ name: MethodName) -> Bool { activities.lines[name]?.waiting.urgent.isEmpty == false }
+
     /// Takes a place that the node offers.
     ///
     /// - Parameter stamp: unique, and minted by this node.

@@ -92,10 +92,11 @@ struct Courier: Sendable {
 // holds on both clocks, because the wall clock can run ahead, as in a test cluster.
 extension Agenda {
     package mutating func send(
-        _ call: KeptCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, deadline: Duration? = nil
+        _ call: KeptCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, deadline: Duration? = nil,
+        isUrgent: Bool = false
     ) throws(HubError) {
         var send = KeptSend(SendID(origin, courier.lastNumber + 1), to: receiver, call, start: start)
-        (send.then, send.deadline) = (then, deadline)
+        (send.then, send.deadline, send.isUrgent) = (then, deadline, isUrgent)
         try add(send)
     }
 
@@ -104,6 +105,7 @@ extension Agenda {
         var send = KeptSend(
             SendID(origin, courier.lastNumber + 1), to: letter.receiver, letter.call, start: letter.start)
         (send.sender, send.deadline, send.firstID) = (letter.sender, letter.deadline, letter.firstID ?? letter.id)
+        send.isUrgent = letter.isUrgent
         try add(send)
     }
 

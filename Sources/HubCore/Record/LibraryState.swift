@@ -186,6 +186,8 @@ package struct KeptSend: Hashable, Sendable {
     package var deadline: Duration?
     /// If it is the retry of a dead letter: the id that its receiver saw first.
     package var firstID: SendID?
+    /// It is an activity that goes before the others of its type.
+    package var isUrgent = false
 
     package init(_ id: SendID, to receiver: Receiver, _ call: KeptCall, start: Child?) {
         self.id = id

@@ -28,6 +28,8 @@ package enum RecordMessage: Equatable, Sendable {
     case stuck(request: UInt64, [KeptSend], times: [Duration])
     /// The attempt of an activity that the receiver is making. Releases before 1.4 ignore this.
     case cancelAttempt(Stamp)
+    /// Releases before 1.4 ignore this.
+    case lists(ListMessage)
 }
 
 /// Asks a host for a process's events, now and from now on.

@@ -32,4 +32,6 @@ extension Limits {
     /// The longest deadline of an attempt of an activity, and of a send.
     package static let activityDeadline: Duration = .seconds(86_400)
     package static let sendDeadline: Duration = .seconds(3_600)
+    /// After so many urgent activities, one of the others gets its turn.
+    static let urgentInARow = 3
 }

@@ -12,4 +12,6 @@ extension Limits {
     package static let secretLength = 32...1_024
     /// A node raises its limit of open files up to the first of these that the system allows. The last is macOS's.
     package static let openFiles = [262_144, 10_240]
+    /// The threads that a node starts, besides those for each core.
+    package static let spareThreads = 8
 }

@@ -53,6 +53,8 @@ package enum Limits {
     package static let operationGrace: Duration = .seconds(1)
     /// The retry delay for children declared in the configuration.
     package static let declaredRetry: Duration = .seconds(1)
+    /// How soon a node with jobs notices that the members have changed.
+    package static let jobLook: Duration = .milliseconds(250)
     /// How long a hub's readiness waits for its declared children to be recorded. They may wait for absent nodes.
     package static let declaredWait: Duration = .seconds(1)
     /// How often an operation checks whether the declared child that it waits for has been recorded.

@@ -12,6 +12,8 @@ extension ProcessKind {
 
     /// The receiver of a send that is an activity. No process has this kind.
     package static let activity: ProcessKind = "$hub.Activity"
+    /// The entity that has the timer of a job. It is no system process.
+    package static let job: ProcessKind = "HubJob"
 
     package var isSystem: Bool { rawValue.utf8.first == 0x24 && (self == .heir || self == .deadLetters) }
 }

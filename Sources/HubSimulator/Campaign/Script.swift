@@ -11,7 +11,9 @@ package struct Script: Sendable {
     package let isPlain: Bool
 
     private typealias Reason = ScenarioReader.Reason
-    private static let settings: [Substring] = ["setup", "idle", "leases", "rows", "turns", "writes", "discovery"]
+    private static let settings: [Substring] = [
+        "setup", "idle", "leases", "rows", "turns", "writes", "discovery", "hints",
+    ]
     private static let mostSteps = 100_000
 
     package init(_ text: String) throws(Scenario.Fault) {
@@ -44,6 +46,9 @@ package struct Script: Sendable {
         case "discovery":
             guard words[1] == "store" else { throw Reason(text: "discovery can only be store") }
             plan.conditions.findsInStore = true
+        case "hints":
+            guard ["lost", "kept"].contains(words[1]) else { throw Reason(text: "hints are lost or kept") }
+            plan.conditions.losesHints = words[1] == "lost"
         case "turns": plan.conditions.hubs.turnTime = try Self.span(words[1])
         case "leases": plan.conditions.hubs.leaseTime = .nanoseconds(try Self.span(words[1]))
         default:

@@ -55,6 +55,7 @@ extension HostedHub {
             later(.resumes { $0.lookAtIndex() }, after: 0)
             later(.resumes { $0.sweepIndex() }, after: 0)
         }
+        if world.plan.conditions.losesHints != nil { later(.resumes { $0.followList() }, after: 0) }
     }
 
     func tell(_ event: DurabilityEvent) { if hasCopies { durabilityInbox.append(event) } }
@@ -153,9 +154,11 @@ extension HostedHub {
         switch event {
         case .viewChanged(let view):
             tell(.viewChanged(view))
+            changeLists { [now] in $0.see(view.members.map(\.name), at: now) }
             wakeInbox.append(.membersChanged(Set(view.members.map(\.name))))
         case .linkUp(let peer, _):
             tell(.linkUp(peer))
+            changeLists { $0.linked(peer) }
             for child in feeds.keys.sorted() { change(feedOf: child) { [now] in $0.linked(peer, at: now) } }
         case .received(.record(let message), let peer, _): received(message, from: peer)
         case .received(.copy(let message), let peer, _): tell(.received(message, from: peer))

@@ -175,6 +175,7 @@ extension HostedHub {
         case .events(let child, let slice): if !slice.isLast { send(.unfollow(child, feed: slice.feed), to: peer) }
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
+        case .lists(let message): changeLists { [now] in $0.received(message, from: peer, at: now) }
         case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck, .stopComing, .stopOver,
             .owing, .signals, .cancelAttempt:
             complain(.wire, "a question that no simulated node asks")

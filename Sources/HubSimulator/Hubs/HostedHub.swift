@@ -83,6 +83,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var searches: [UInt64: (child: ChildID, since: Instant)] = [:]
     /// The children that are being looked for in the stores because a timer of theirs is due.
     @exclusivity(unchecked) var waking: Set<ChildID> = []
+    /// `nil` unless it follows a live list.
+    @exclusivity(unchecked) var list: SimulatedList?
     @exclusivity(unchecked) var timerIndex = TimerIndex()
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]
     @exclusivity(unchecked) var promoting: [Ticket: ChildID] = [:]

@@ -28,6 +28,8 @@ package struct Conditions: Hashable, Sendable {
     package var seeds = Seeds.first
     /// Nodes have no seeds, and find each other in the shared store.
     package var findsInStore = false
+    /// If each hub follows a live list: whether a third of the messages for it are lost.
+    package var losesHints: Bool?
     /// Nodes listen on all interfaces and learn their addresses from connections.
     package var addressesAreShown = false
     /// The node that gets 5% of a CPU throughout.

@@ -146,7 +146,8 @@ extension ByteWriter {
         var flags = send.failures.flags
         let parts = [send.then != nil, send.sender != nil, send.isUntried, send.deadline != nil, send.firstID != nil]
         for (bit, isSet) in parts.enumerated() where isSet { flags |= 1 << bit }
-        guard flags != 0 || !send.call.values.isEmpty else { return }
+        let hasTail = !send.call.values.isEmpty || send.isUrgent
+        guard flags != 0 || hasTail else { return }
         u8(flags)
         if let then = send.then {
             try call(then.call)
@@ -156,7 +157,8 @@ extension ByteWriter {
         if let deadline = send.deadline { time(deadline.wholeNanoseconds) }
         if let firstID = send.firstID { sendID(firstID) }
         activityFields(of: send.failures)
-        if !send.call.values.isEmpty { prefixed(send.call.values) }
+        if hasTail { prefixed(send.call.values) }
+        if send.isUrgent { u8(1) }
     }
 
     private mutating func activityFields(of failures: Failures) {
@@ -299,6 +301,7 @@ extension ByteReader {
             if flags & 16 != 0 { send.firstID = try sendID() }
             try complete(&send.failures, by: flags)
             if !isAtEnd { send.call.values = Array(try prefixed()) }
+            send.isUrgent = try lastByte() & 1 != 0
             return .send(send)
         case 7:
             let receiver = try receiver()

@@ -41,6 +41,9 @@ extension RecordMessage {
             case .cancelAttempt(let stamp):
                 try writer.head(20, 0)
                 writer.stamp(stamp)
+            case .lists(let message):
+                try writer.head(21, message.tag)
+                try message.encode(into: &writer)
             case .giveUp(let child, let send, let request):
                 try writer.head(14, request, child)
                 writer.text(send)
@@ -66,7 +69,7 @@ extension RecordMessage {
     init?(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         let tag = try fields.u8()
-        guard tag <= 8 || (13...20).contains(tag) else { return nil }
+        guard tag <= 8 || (13...21).contains(tag) else { return nil }
         let number = try fields.varint()
         switch tag {
         case 0:
@@ -100,6 +103,9 @@ extension RecordMessage {
             self = .stuck(request: number, sends, times: times)
         case 18: self = .stopOver(number)
         case 20: self = .cancelAttempt(try fields.stamp())
+        case 21:
+            guard let message = try ListMessage(tag: number, from: &fields) else { return nil }
+            self = .lists(message)
         case 19:
             let child: ChildID = try fields.name()
             guard let message = try SignalMessage(tag: number, from: &fields) else { return nil }

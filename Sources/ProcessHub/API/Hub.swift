@@ -36,6 +36,7 @@ public final class Hub: Sendable {
         try id.validate()
         var configuration = HubConfiguration()
         try configure(&configuration)
+        let jobs = try JobTable(addedTo: &configuration)
         try configuration.validate()
         if configuration.store?.isShared == false, node.name == .automatic { throw HubError.needsLastingName }
         configuration.store = try configuration.store?.store(for: node.clusterName)
@@ -53,6 +54,7 @@ public final class Hub: Sendable {
             configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
                 + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)
         try node.admit(runtime)
+        jobs?.start(in: self)
     }
 
     /// Creates another handle to an existing hub.

@@ -96,6 +96,8 @@ extension Hub {
         SignalListener(of: child, runtime.handler.records)
     }
 
+    package func passOn(_ signal: RawSignal, of child: ChildID) { runtime.handler.records.send(signal, of: child) }
+
     /// Whether this node is too busy for signals.
     package var dropsSignals: Bool { node.calls.admissions.watch.lacksProcessor }
 }

@@ -19,6 +19,7 @@ final class StoreWriter: Sendable {
         var plan: StorePlan
         var queue: StoreQueue { plan.queue }
         var answer: (@Sendable ([DurabilityEvent]) -> Void)?
+        var lists: LiveLists?
         var flushes: [Flush] = []
         /// Desired children whose records are too large for the store, with the reason.
         var oversized: [ChildID: String] = [:]
@@ -115,6 +116,11 @@ final class StoreWriter: Sendable {
 
     /// Sets the receiver of the answers to tickets.
     func bind(_ answer: @escaping @Sendable ([DurabilityEvent]) -> Void) { state.withLock { $0.answer = answer } }
+
+    func bind(_ lists: LiveLists) { state.withLock { $0.lists = lists } }
+
+    var lists: LiveLists? { state.withLock { $0.lists } }
+    var isWriting: Bool { state.withLock { $0.queue.isWriting } }
 
     func tell(_ answers: [DurabilityEvent]) { if !answers.isEmpty { state.withLock { $0.answer }?(answers) } }
 
@@ -360,6 +366,7 @@ final class StoreWriter: Sendable {
         _ fault: OversizedRecords? = nil
     ) -> StoreOutcome {
         if let fault { log(fault) }
+        lists?.changed(changes(in: batch, receipt))
         let (outcome, wasFailing, sweeps) = state.withLock { state in
             if fault != nil || !state.oversized.isEmpty {
                 for case .child(let child) in batch.map(\.key) {
@@ -385,6 +392,14 @@ final class StoreWriter: Sendable {
         // The task ends after one pass, or when the store fails. What it misses only takes space.
         if !sweeps.isEmpty { Task.detached { for sweep in sweeps { await self.perform(sweep) } } }
         return outcome
+    }
+
+    private func changes(in batch: [StoreWrite], _ receipt: Receipt) -> [(ChildID, ChangeHint.Fields)] {
+        batch.compactMap { write in
+            guard case .state(let child) = write.key, !receipt.refused.contains(StoredRecord.Key(write.key, of: hub))
+            else { return nil }
+            return (child, write.value.isEmpty ? .gone : ChangeHint.Fields(write.fields))
+        }
     }
 
     private func perform(_ sweep: PieceSweep) async {

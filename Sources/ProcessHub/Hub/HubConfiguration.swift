@@ -8,6 +8,8 @@ public struct HubConfiguration: Sendable {
     public var processes: [any HubProcess.Type] = []
     /// The activities that the hub's processes may perform. A node that runs processes needs them all.
     public var activities: [any Activity.Type] = []
+    /// The work that runs at set times. All nodes that run processes need the same.
+    public var jobs: [Job] = []
     /// The kinds in the store that this program does not run on purpose: they are retired, or another program runs
     /// them. The hub does not warn of their entities, and the check of a release passes over them.
     public var ignoredKinds: Set<ProcessKind> = []

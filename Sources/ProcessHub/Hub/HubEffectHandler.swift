@@ -75,6 +75,7 @@ final class HubEffectHandler: Sendable {
         let records = Records(
             hub, instances, dispatcher, logger, overdueTimers: configuration.overdueTimers, activities: activities)
         self.records = records
+        storage?.writer.bind(records.lists)
         let durability = Durability(hub, settings, storage, instances, records, logger, callbacks)
         let claimant = configuration.authority.map { authority in
             Claimant(authority, for: hub, instances.calls, logger) { state.post($0) }
@@ -167,6 +168,7 @@ final class HubEffectHandler: Sendable {
         calls.sender.publish(rows, of: hub)
         durability.published(rows)
         records.published(rows)
+        if storage == nil { records.lists.changed(rows.map { ($0.child, .unknown) }) }
         hooks.tell(news)
     }
 

@@ -122,6 +122,7 @@ final class HubRuntime: NodeComponent {
     private func bindParts() {
         let handler = handler
         wakes.start(for: self)
+        bindLists()
         // The index may have hints again in times that were swept.
         handler.fitness.bind { [weak self] in self?.state.withLock { $0.index = TimerIndex() } }
         recall?.bind { [weak self] in self?.adopt($0) }
@@ -242,6 +243,7 @@ extension HubRuntime {
         // Post first: code that sees a new member may send a child there, so the machine must know the member.
         state.withLock { $0.view = own }
         handler.records.membersChanged()
+        handler.records.lists.tell { $0.see(own.members.map(\.name), at: $1) }
         wakes.see(own.members)
         if isLeaving { calls.sender.informed(of: id) }
     }

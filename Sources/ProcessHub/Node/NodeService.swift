@@ -44,6 +44,7 @@ extension Node {
         try validateTraits()
         try validateNetwork()
         try validateShutdownTime()
+        try ThreadLimit.check()
         _ = FileLimit.budget
         try await RuntimeAssumption.checkAll(logger: logger)
         let settings = try plan.settings(adding: addedSeeds.withLock { $0 }, rig: calls.rig)

@@ -29,6 +29,10 @@ public protocol Activity: Codable, Sendable {
     /// count, because cancellation ends a loop over a stream without an error.
     static var finishesWhenCancelled: Bool { get }
 
+    /// Whether this one goes before the waiting activities of its type, which still get every fourth turn. It is asked
+    /// once, in `perform`, and is `false` by default.
+    var isUrgent: Bool { get }
+
     /// Makes one attempt. It runs outside the process's turns, and may run again unless ``retry`` is
     /// ``ActivityRetry/never``. Throw ``RetryLater`` to say when.
     func run(_ context: ActivityContext) async throws -> Output
@@ -49,6 +53,8 @@ extension Activity {
     public static var errors: [any (Error & Codable & Sendable).Type] { [] }
     /// By default `false`.
     public static var finishesWhenCancelled: Bool { false }
+    /// By default `false`.
+    public var isUrgent: Bool { false }
 }
 
 /// How often an ``Activity`` is tried.
@@ -147,9 +153,11 @@ extension HubProcess {
                 .unencodableArguments, "the activity \(name) cannot be encoded: \(error)", outcome: .notExecuted)
         }
         ownRecord.state.withLock { $0.keptCalls += 1 }
-        try changeAgenda { [id] agenda throws(HubError) in
+        try changeAgenda { [id, isUrgent = activity.isUrgent] agenda throws(HubError) in
             try Self.checkNotStopped(id, agenda)
-            try agenda.send(call, to: Receiver(ChildID(key), of: id.hub, kind: .activity), start: nil, then: then)
+            try agenda.send(
+                call, to: Receiver(ChildID(key), of: id.hub, kind: .activity), start: nil, then: then,
+                isUrgent: isUrgent)
         }
         return key
     }

@@ -65,6 +65,7 @@ extension Entity {
             }
         }
         if watchesFirstChange, !isBlank(actorSystem.calls.stateCodec) { _ = isUnchanged(actorSystem.calls.stateCodec) }
+        if info.environment?.store == .absent { info.instance?.owner.records?.changed(id.child) }
         guard call.stops else { return }
         // The reply waits for the last state, and not for its erasure.
         ownRecord.state.withLock { if $0.agenda.settings.hasCopies { $0.agenda.saveStopRequest() } }

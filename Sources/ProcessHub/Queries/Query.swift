@@ -16,7 +16,7 @@ extension Hub {
 /// | Code | If |
 /// |---|---|
 /// | `invalidConfiguration` | A key path is no field, the field does not suit its use, or the limit or cursor is wrong |
-/// | `tooLarge` | It would read more than 10 000 states, because no index can decide it |
+/// | `tooLarge` | It would read more than 10 000 states, because no index can decide it. Or a sum overflows |
 /// | `overloaded` | More than 10 000 entities lack one of its fields. Try again when the hub has filled it in |
 /// | `undecodableResult` | A state cannot be read. See ``allowingGaps()`` |
 /// | `notStored`, `deadlineExceeded` | The store or a member does not answer |
@@ -24,9 +24,9 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     let runtime: HubRuntime
     private var conditions: [QueryCondition<E.State>] = []
     private var sort: (path: PartialKeyPath<E.State>, order: QueryOrder)?
-    private var limit = Limits.queryPage.standard
-    private var allowsGaps = false
-    private var deadline = Limits.queryDeadline
+    private(set) var limit = Limits.queryPage.standard
+    private(set) var allowsGaps = false
+    private(set) var deadline = Limits.queryDeadline
 
     fileprivate init(runtime: HubRuntime) { self.runtime = runtime }
 
@@ -35,6 +35,8 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
         change(&query)
         return query
     }
+
+    var unsorted: Query { with { $0.sort = nil } }
 
     /// Adds a condition. All must hold, in any order.
     public func `where`(_ condition: QueryCondition<E.State>) -> Query { with { $0.conditions.append(condition) } }
@@ -69,35 +71,25 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     ///
     /// - Parameter cursor: ``QueryPage/next`` of the previous page; `nil` for the first page.
     public func keys(after cursor: QueryCursor? = nil) async throws(HubError) -> QueryPage<String> {
-        try await page(after: cursor, wantsStates: false) { key, _ in key }
+        try await run(limit: limit, after: cursor).result(within: deadline).keys
     }
 
     /// A page of the matching entities with their states.
     ///
     /// - Parameter cursor: ``QueryPage/next`` of the previous page; `nil` for the first page.
     public func states(after cursor: QueryCursor? = nil) async throws(HubError) -> QueryPage<FoundEntity<E.State>> {
-        try await page(after: cursor, wantsStates: true) { key, state in state.map { FoundEntity(key: key, state: $0) }
-        }
+        try await run(limit: limit, after: cursor, wantsStates: true).result(within: deadline).states
     }
 
     /// The number of all matches, whatever the limit.
     public func count() async throws(HubError) -> Int {
-        try await run(limit: nil, after: nil, wantsStates: false).count
+        try await run(limit: nil).result(within: deadline).count
     }
 
-    private func page<Item>(after cursor: QueryCursor?, wantsStates: Bool, item: (String, E.State?) -> Item?)
-        async throws(HubError) -> QueryPage<Item>
-    {
-        let result = try await run(limit: limit, after: cursor, wantsStates: wantsStates)
-        return QueryPage(
-            items: result.items.compactMap { item($0, $1?.state) }, next: result.next.map(QueryCursor.init),
-            unreadable: result.unreadable
-        )
-    }
-
-    private func run(limit: Int?, after cursor: QueryCursor?, wantsStates: Bool) async throws(HubError)
-        -> QueryRun<E>.Result
-    {
+    func run(
+        limit: Int?, after cursor: QueryCursor? = nil, wantsStates: Bool = false,
+        summing summed: PartialKeyPath<E.State>? = nil
+    ) throws(HubError) -> QueryRun<E> {
         let reader = try EntityReader(E.self, in: runtime)
         func field(at path: PartialKeyPath<E.State>) throws(HubError) -> Int {
             if let place = reader.table.declared.firstIndex(where: { $0.path == path }) { return place }
@@ -109,7 +101,19 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
         for one in conditions { terms.conditions.append(.init(try field(at: one.path), one.comparison, one.value)) }
         if let sort { (terms.sort, terms.isDescending) = (try field(at: sort.path), sort.order.isDescending) }
         (terms.limit, terms.cursor) = (limit, cursor?.rawValue)
-        return try await QueryRun(terms, reader, wantsStates: wantsStates, allowsGaps: allowsGaps).result(
-            within: deadline)
+        if let summed { terms.summed = try field(at: summed) }
+        return try QueryRun(terms, reader, wantsStates: wantsStates, allowsGaps: allowsGaps)
+    }
+}
+
+extension QueryRun.Result {
+    var keys: QueryPage<String> { page(of: items.map(\.key)) }
+
+    var states: QueryPage<FoundEntity<E.State>> {
+        page(of: items.compactMap { key, contents in contents.map { FoundEntity(key: key, state: $0.state) } })
+    }
+
+    private func page<Item>(of items: [Item]) -> QueryPage<Item> {
+        QueryPage(items: items, next: next.map(QueryCursor.init), unreadable: unreadable)
     }
 }

@@ -20,6 +20,9 @@ struct QueryRun<E: Entity>: Sendable {
         var items: [(key: String, contents: Contents?)] = []
         var next: String?
         var count = 0
+        var sum = FieldSum()
+        /// See ``QueryMachine/entities``.
+        var entities: Set<UInt64> = []
         var unreadable = 0
     }
 
@@ -27,10 +30,13 @@ struct QueryRun<E: Entity>: Sendable {
     private var machine: QueryMachine<FoundState>
     private let wantsStates: Bool
     private let allowsGaps: Bool
+    var isLive = false
     private var result = Result()
     /// A search has left out a state that must be of the same instant.
     private var needsLargeStates = false
 
+    var subject: ListSubject { machine.subject }
+    var terms: QueryTerms { machine.terms }
     private var runtime: HubRuntime { reader.runtime }
     private var kind: ProcessKind { machine.fields.kind }
     /// Whether the search itself must return all states. A later read might show half of a transaction.
@@ -81,7 +87,8 @@ struct QueryRun<E: Entity>: Sendable {
             try await scanStore()
         }
         let page = machine.page
-        (result.next, result.count) = (page.next, machine.count)
+        (result.next, result.count, result.sum) = (page.next, machine.count, machine.sum)
+        if isLive { result.entities = machine.entities }
         let ids = page.matches.map { QueryMachine<FoundState>.child(at: $0.place) }
         let unread = zip(ids, page.matches).filter { if case .stored([]) = $1.payload { wantsStates } else { false } }
         let records = unread.isEmpty ? [] : try await runtime.ownStorage.storedStates(of: unread.map(\.0))
@@ -281,6 +288,7 @@ extension QueryRun {
 
     /// The fields as release 1.2 has indexed them, if that gives the right result. They serve during an upgrade.
     private func formerFields(in index: any FieldIndexing) async throws -> FieldSet? {
+        guard machine.terms.summed == nil else { return nil }
         let former = reader.table.formerSet
         if machine.terms.conditions.isEmpty, machine.terms.sort == nil { return former }
         guard !reader.table.isMigrated, let prefixes = machine.misleadingPrefixes(in: former) else {
@@ -312,6 +320,7 @@ extension QueryRun {
         var seen = Set(found.answer.gaps)
         var unread = found.answer.gaps
         machine.counted(found.answer.count)
+        for (value, amount) in found.answer.sums { machine.summed(value, amount) }
         for (place, value) in found.answer.matches {
             if readsOneInstant, !value.isEmpty {
                 let id = QueryMachine<FoundState>.child(at: place)

@@ -171,6 +171,7 @@ extension Records {
 
     func linked(_ peer: NodeName) {
         changeSignals { $0.machine.linked() }
+        lists.tell { machine, _ in machine.linked(peer) }
         for feed in state.withLock({ Array($0.feeds.all.values) }) {
             change(feed) { $0.feed.linked(peer, at: Clock.elapsed()) }
         }

@@ -48,7 +48,8 @@ extension Records {
             }
         }
         for name in step.asks {
-            let (behind, wall) = (activities.state.withLock { $0.lanes[name]?.queue.ask(holder) } ?? 0, wall)
+            let (isUrgent, wall) = (record.state.withLock { $0.agenda.hasUrgent(name) }, wall)
+            let behind = activities.state.withLock { $0.lanes[name]?.queue.ask(holder, isUrgent: isUrgent) } ?? 0
             if behind > 0 { record.change { $0.agenda.waits(for: name, behind: behind, at: wall) } }
             offerPlaces(of: name)
         }

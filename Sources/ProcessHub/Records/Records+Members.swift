@@ -33,6 +33,7 @@ extension Records {
             let isOwed = instance(of: child).map { $0.info.record?.change { $0.agenda.giveUp(send: id) } ?? false }
             send(
                 .owing(request: request, isOwed == true ? [child] : [], absent: isOwed == nil ? [child] : []), to: peer)
+        case .lists(let message): lists.tell { $0.received(message, from: peer, at: $1) }
         case .cancelAttempt(let stamp): cancel(attempt: stamp)
         case .stuckAsked(let request, let time): send(stuckSends(atLeast: time, request), to: peer)
         case .journal(let request, _), .pending(let request, _), .owing(let request, _, _), .stuck(let request, _, _):

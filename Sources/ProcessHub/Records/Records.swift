@@ -58,6 +58,7 @@ final class Records: Sendable {
     let deliveries = DeliveryPause()
     let state = Mutex(State())
     let signals = Mutex(SignalBoard())
+    let lists: LiveLists
     let questions = Questions<RecordMessage>()
     let hooks: HookDispatcher
     let logger: Logger
@@ -80,6 +81,7 @@ final class Records: Sendable {
         self.instances = instances
         self.hooks = hooks
         self.logger = logger
+        lists = LiveLists(on: instances.calls.name)
         alarms = Alarms(instances.calls)
         overdue = OverdueTimers(places: overdueTimers, instances.calls.deadlines)
     }
@@ -122,6 +124,7 @@ final class Records: Sendable {
             return state
         }
         questions.giveUp()
+        lists.end()
         changeSignals { $0.isOver = true }
         for feed in last.feeds.all.values { feed.abandon() }
     }
@@ -132,6 +135,7 @@ final class Records: Sendable {
 extension Records: RecordKeeper {
     var wall: WallTime { calls.wall }
 
+    func changed(_ child: ChildID) { lists.changed([(child, .unknown)]) }
     func list(_ child: ChildID) { callbacks?.list(child) }
 
     func opened(_ record: ProcessRecord, of instance: Instance) {

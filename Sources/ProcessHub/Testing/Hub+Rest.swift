@@ -9,6 +9,7 @@ extension Hub {
     package var unfinishedWork: String? {
         guard let version = node.view?.version, runtime.isInformed else { return "it is synchronizing" }
         if let work = runtime.driver.look({ $0.unfinishedWork(inView: version) }) { return work }
+        if (try? runtime.environment.dependency(JobTable.self))?.hasTried == false { return "it declares its jobs" }
         return node.instances.hasEnded(id) ? nil : "an instance is starting or ending"
     }
 

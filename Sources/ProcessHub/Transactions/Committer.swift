@@ -36,6 +36,8 @@ final class Committer: Sendable {
     /// See ``CommitQueue/expectedWait(at:)``.
     var expectedWait: Duration { state.withLock { $0.queue.expectedWait(at: Clock.elapsed()) } }
 
+    var isCommitting: Bool { state.withLock { !$0.waiters.isEmpty } }
+
     /// - Throws: ``HubError`` that says why the store cannot commit.
     func checkStore(by end: Instant) async throws(HubError) {
         guard store.isShared || durability.driver.look({ $0.hasOneStore }) else { throw Self.unfitStore }
@@ -107,6 +109,10 @@ final class Committer: Sendable {
             storage.writer.looked(for: [], found: nil)
             why = "the commit of a transaction has failed: \(error)".capped(bytes: Limits.shownBytes)
         }
+        storage.writer.lists?.changed(
+            batch.filter { outcomes[$0.ticket] != .notExecuted }.flatMap { entry in
+                entry.rows.map { ($0.child, ChangeHint.Fields(outcomes[entry.ticket] == .executed ? $0.fields : nil)) }
+            })
         let ended = state.withLock { [outcomes] state in
             let ends = state.queue.ended(batch, as: outcomes, at: Clock.elapsed())
             return ends.map { (state.waiters.removeValue(forKey: $0.ticket), $0.outcome) }

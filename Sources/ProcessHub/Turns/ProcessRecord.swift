@@ -14,6 +14,8 @@ protocol RecordKeeper: AnyObject, Sendable {
     func checkRuns(_ type: any Any.Type, named name: MethodName) throws(HubError)
     /// Makes an entity known to all members, so that they restart it if this node is lost.
     func list(_ child: ChildID)
+    /// Tells live lists of a change that no store sees.
+    func changed(_ child: ChildID)
     func send(_ signal: RawSignal, of child: ChildID)
     func opened(_ record: ProcessRecord, of instance: Instance)
     func perform(_ work: ProcessRecord.Work, for record: ProcessRecord)

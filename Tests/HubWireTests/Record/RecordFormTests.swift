@@ -115,6 +115,10 @@ import Testing
             .pending(request: 9, pending), .pending(request: 9, nil),
             .signals("c", .listens(true)), .signals("c", .listens(false)), .signals("c", .signal(signal)),
             .signals("c", .output(output)), .signals("c", .lacks(.zero, from: 4)), .cancelAttempt(.zero),
+            .lists(.watches(["a", "b"])), .lists(.changed("a", nil)),
+            .lists(
+                .changed(
+                    "a", [.gone, .unknown, .known(layout: 1, values: [2, .max])].map { ChangeHint(entity: 3, $0) })),
         ]
         for message in all.map(HubMessage.record) { #expect(try HubMessage.decode(message.encoded) == message) }
     }

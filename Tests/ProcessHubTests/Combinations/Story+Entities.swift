@@ -64,6 +64,8 @@ extension Story {
         let id = hub[StoryEntity.self, "e"].id.child
         _ = try await hub[StoryEntity.self, "e"].add(0)
         try await hub.move(id, to: "c")
+        var list = hub.query(StoryEntity.self).where(\.self == nodes.hubs.count).liveKeys().makeAsyncIterator()
+        try demand(try await list.next()?.items == [], "a live list begins with an entity")
         for (place, hub) in nodes.hubs.enumerated() {
             _ = try? await hub[StoryEntity.self, "e"].add(-10)
             let count = try await hub[StoryEntity.self, "e"].add(1)
@@ -71,6 +73,7 @@ extension Story {
             let found = try await self.hub.query(StoryEntity.self).where(\.self == count).keys().items
             try demand(found == ["e"], "a query for \(count) finds \(found)")
         }
+        try demand(try await list.next()?.items == ["e"], "a live list lacks the entity")
         try await editEntity(id)
         try await transfer(5)
     }

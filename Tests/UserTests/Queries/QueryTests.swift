@@ -78,6 +78,8 @@ struct QueryTests {
         #expect(found.map(\.writes) == expected.map(\.value.writes))
         #expect(try await random.query.limit(1_000).keys().items == expected.map(\.key), "\(random.text)")
         #expect(try await random.query.count() == expected.count, "\(random.text)")
+        let total = Int(exactly: expected.reduce(Int128(0)) { $0 + Int128($1.value.total) })
+        #expect((try? await random.query.sum(\.total)) == total, "\(random.text)")
     }
 
     @Test("random queries give what plain Swift does", arguments: FullRun.cases([TestStore.shared, .none, .perNode]))

@@ -25,6 +25,16 @@ struct ActivityRateTests {
         }
     }
 
+    struct Letter: Activity {
+        final class Box: Sendable { let urgencies = Mutex([Bool]()) }
+        static let rate = ActivityRate.attempts(1, per: .seconds(60))
+        var isUrgent: Bool
+
+        func run(_ context: ActivityContext) throws {
+            try context.dependency(Box.self).urgencies.withLock { $0.append(isUrgent) }
+        }
+    }
+
     struct PutOff: Activity {
         static var retry: ActivityRetry { .attempts(3) }
         var seconds: Int
@@ -41,10 +51,36 @@ struct ActivityRateTests {
         var state = 0
 
         distributed func post(_ count: Int) async throws { for _ in 0..<count { try await perform(Paced()) } }
+        distributed func write(_ urgencies: [Bool]) async throws {
+            for isUrgent in urgencies { try await perform(Letter(isUrgent: isUrgent)) }
+        }
         distributed func putOff(_ seconds: Int) async throws { try await perform(PutOff(seconds: seconds)) }
     }
 
     private let arrivals = Arrivals()
+
+    @Test("urgent activities go first, also after a restart, and the others get every fourth turn", arguments: [1, 6])
+    func urgent(senders: Int) async throws {
+        let box = Letter.Box()
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [Mailing.self]
+            $0.activities = [Letter.self]
+            $0.dependencies[Letter.Box.self] = box
+        } body: { cluster in
+            for isUrgent in [false, true] {
+                for number in 0..<6 {
+                    try await cluster.hub[Mailing.self, senders == 1 ? "m" : "\(isUrgent)\(number)"].write([isUrgent])
+                }
+            }
+            if senders == 1 { try await cluster.restartAll() }
+            try await cluster.settle()
+            box.urgencies.withLock { $0 = [] }
+            try await cluster.advance(by: .seconds(900))
+        }
+        let order = box.urgencies.withLock { $0 }
+        #expect(
+            order.count >= 10 && order.prefix(4).count { $0 } == 3 && !order.dropFirst(8).contains(true), "\(order)")
+    }
 
     private func run(nodes: Int, _ body: (TestCluster, Mailing) async throws -> Void) async throws {
         try await withTestCluster(nodes: nodes, store: .shared) { [arrivals] in

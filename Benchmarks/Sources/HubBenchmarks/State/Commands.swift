@@ -42,6 +42,10 @@ enum Commands {
         try gateway[Notebook.self].expose(write, allow: { _, _ in true }) { book, note, _ in try await book.write(note)
         }
         try gateway[Ticker.self].expose(Followers.live, allow: { _, _ in true }) { try await $0.snapshot() }
+        return try await serve(router)
+    }
+
+    static func serve(_ router: Router<BasicRequestContext>) async throws -> Int {
         let (ports, bound) = AsyncStream.makeStream(of: Int?.self)
         let application = Application(
             router: router, configuration: .init(address: .hostname("127.0.0.1", port: 0)),

@@ -8,8 +8,8 @@ internal import HubCore
 /// What entities cost, and whether that grows with the nodes or with the sleepers.
 struct EntityCases {
     private(set) var cases: [Case] = []
-    private(set) var bars: [Bar] = []
-    private let milliseconds: Int
+    var bars: [Bar] = []
+    let milliseconds: Int
 
     init(_ options: Options) {
         milliseconds = max(1, Int(options.seconds * 1_000))
@@ -20,6 +20,8 @@ struct EntityCases {
                 addCalls(way, port: port, floor: "postgres", goal: 1)
                 addWakes(way, port: port)
             }
+            addEffects(port: port)
+            addLiveLists(port: port)
             addKeys(port: port)
             addHotEntity(port: port)
             addCommands(port: port)
@@ -34,7 +36,7 @@ struct EntityCases {
         #endif
     }
 
-    private mutating func add(_ name: String, _ run: @escaping @Sendable () async throws -> Sample) {
+    mutating func add(_ name: String, _ run: @escaping @Sendable () async throws -> Sample) {
         cases.append(Case(name, isOnce: true) { _ in try await run() })
     }
 
@@ -98,17 +100,20 @@ struct EntityCases {
     }
 
     private mutating func addCommands(port: Int) {
-        add("entities: commands") { [time = Duration.milliseconds(milliseconds)] in
-            let keepers = try Keepers(.postgres, database: .empty(on: port))
-            let gateway = Int(try keepers.ask("gateway")[0])
-            _ = try await Commands.send(to: gateway, for: .seconds(2))
-            let (before, sample) = (keepers.cpu, try await Commands.send(to: gateway, for: time))
-            let count = sample[.rate, default: 0] * (time / .seconds(1))
-            return sample.filter { [.rate, .p99].contains($0.key) }.merging([
-                .core: count * 1e9 / (keepers.cpu - before)
-            ]) { $1 }
+        for (name, nodes, order) in [("plain server", 1, "server"), ("entities: commands", 3, "gateway")] {
+            add(name) { [time = Duration.milliseconds(milliseconds)] in
+                let database = try Database.empty(on: port)
+                let keepers = try Keepers(.postgres, count: nodes, database: database)
+                let server = Int(try keepers.ask("\(order) \(database.address)")[0])
+                _ = try await Commands.send(to: server, for: .seconds(2))
+                let (before, sample) = (keepers.cpu, try await Commands.send(to: server, for: time))
+                let count = sample[.rate, default: 0] * (time / .seconds(1))
+                return sample.filter { [.rate, .p99].contains($0.key) }.merging([
+                    .core: count * 1e9 / (keepers.cpu - before)
+                ]) { $1 }
+            }
         }
-        bars.append(Bar("entities: commands", .rate, .reported, of: "postgres 64"))
+        bars.append(Bar("entities: commands", .rate, .atLeast(1.25), of: "plain server"))
     }
 
     private mutating func addFollowers(port: Int) {

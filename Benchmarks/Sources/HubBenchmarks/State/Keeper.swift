@@ -63,9 +63,10 @@ struct Keeper: Sendable {
             cluster: ClusterName(words[2]), logger: .quiet)
         let hub = try Hub("bench", on: node) {
             $0.processes = [Tally.self, EntityTally.self, Cart.self, Book.self, Bell.self, Radio.self, Dozer.self]
-            $0.processes += [Notebook.self, Mill.self, Ticker.self, BankAccount.self]
+            $0.processes += [Notebook.self, Mill.self, Ticker.self, BankAccount.self, Clerk.self]
             // A kind with fields makes the nodes build an index, which would change the other cases.
             if words.last?.contains("/sales_") == true { $0.processes += [Sale.self] }
+            if words.last?.hasSuffix("/memos") == true { $0.processes += [Memo.self] }
             if words[0] == bystander { $0.processes = [] }
             if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
@@ -89,6 +90,7 @@ struct Keeper: Sendable {
     private func answer(_ request: [String]) async throws -> [Double] {
         let numbers = request.dropFirst().compactMap { Int($0) }
         if let figures = try await answer(request.first ?? "", numbers) { return figures }
+        if let figures = try await answerAsApp(request, numbers) { return figures }
         let start = Clocks.elapsed()
         switch request.first {
         case "members": while hub.members.count != numbers[0] { try await Task.sleep(for: .milliseconds(5)) }
@@ -118,7 +120,6 @@ struct Keeper: Sendable {
             return try await measure(numbers) { _ in try await TransactionCases.transfer(among: numbers[0], in: hub) }
         case "offer": return await Arrivals().offer(numbers[0], to: hub)
         case "tick": try await hub[Ticker.self, Followers.key].tick()
-        case "gateway": return [Double(try await Commands.serve(hub))]
         case "wake":
             try await callEach(numbers[0], callers: numbers[1]) {
                 _ = try await hub.process(id($0), as: Cart.self, orStart: .init(), idle: .seconds(3)).add()
@@ -153,6 +154,25 @@ struct Keeper: Sendable {
         default: throw UsageError(argument: request.joined(separator: " "))
         }
         return [Double(Clocks.elapsed() - start)]
+    }
+
+    /// - Returns: `nil` for any other request.
+    private func answerAsApp(_ request: [String], _ numbers: [Int]) async throws -> [Double]? {
+        switch request.first {
+        case "gateway": return [Double(try await Commands.serve(hub))]
+        #if Postgres
+            case "server": return [Double(try await PlainServer.serve(request[1]))]
+        #endif
+        case "clerks":
+            guard let work = Clerk.Work(rawValue: request[1]) else { throw WrongAnswer() }
+            return try await measure(numbers) { try await hub[Clerk.self, "\($0)"].perform(work) }
+        case "memos": return try await measure(numbers) { _ = try await hub[Memo.self, "\($0)"].write() }
+        case "delays": return try await Memo.delays(in: hub)
+        case "watch":
+            try await Memo.followLists(from: numbers[0], in: hub)
+            return [0]
+        default: return nil
+        }
     }
 
     /// - Parameter numbers: the processes, the callers and the milliseconds.

@@ -9,6 +9,12 @@ struct Note: Codable, Equatable, Sendable {
     var text: String
 }
 
+/// A notebook among the fullest. It does not tell whose it is.
+struct Rank: Codable {
+    var notes: Int
+    var isMine: Bool
+}
+
 struct NoteRefused: Error, Codable { var why: String }
 
 /// What pages and apps may call.
@@ -16,6 +22,7 @@ enum Notes {
     static let add = Command<String, Int, NoteRefused>("notes.add")
     static let remove = Command<Int, Nothing, Never>("notes.remove")
     static let all = Live<[Note], [Note]>("notes.all") { notes, event in notes = event }
+    static let fullest = LiveList<Nothing, [Rank]>("notes.fullest")
 }
 
 /// The notes of one user. Its key is the user's id.
@@ -27,6 +34,7 @@ distributed actor Notebook: Entity, Publishing {
 
     typealias Event = [Note]
     static var errors: [any (Error & Codable & Sendable).Type] { [NoteRefused.self] }
+    static var fields: [Field<State>] { [Field("notes", \.notes.count)] }
     static let mostNotes = 50
     static let mostNoteBytes = 300
 

@@ -23,6 +23,11 @@ func makeRouter(for hub: Hub, tokens: Tokens) throws -> Router<BasicRequestConte
     try notebooks.expose(Notes.add, allow: isOwner) { notebook, text, _ in try await notebook.add(text) }
     try notebooks.expose(Notes.remove, allow: isOwner) { notebook, id, _ in try await notebook.remove(id) }
     try notebooks.expose(Notes.all, allow: isOwner) { try await $0.notes() }
+    try gateway.expose(Notes.fullest, allow: { _, _ in true }) { _, _ in
+        hub.query(Notebook.self).sorted(by: \.notes.count, .descending).limit(3).liveStates()
+    } show: { page, user in
+        page.items.map { Rank(notes: $0.notes.count, isMine: $0.key == user.id) }
+    }
     return router
 }
 

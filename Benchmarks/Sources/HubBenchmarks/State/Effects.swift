@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import Floors
+internal import Harness
+internal import ProcessHub
+
+/// Each method changes the state, and does one more thing that applications do.
+distributed actor Clerk: Entity {
+    enum Work: String, CaseIterable { case plain, send, timer }
+
+    var state = 0
+
+    distributed func count() { state += 1 }
+
+    distributed func forward() async throws {
+        state += 1
+        try await send(to: context.hub[EntityTally.self, key]) { try await $0.add() }
+    }
+
+    distributed func remind() async throws {
+        state += 1
+        try await schedule("\(state)", after: .milliseconds(200)) { try await $0.count() }
+    }
+
+    nonisolated func perform(_ work: Work) async throws {
+        switch work {
+        case .plain: try await count()
+        case .send: try await forward()
+        case .timer: try await remind()
+        }
+    }
+}
+
+#if Postgres
+    extension EntityCases {
+        /// The CPU time includes the delivery of the send, and the call of the timer.
+        mutating func addEffects(port: Int) {
+            for work in Clerk.Work.allCases {
+                add("effects: \(work)") { [milliseconds] in
+                    let keepers = try Keepers(.postgres, database: .empty(on: port))
+                    _ = try keepers.ask("clerks \(work) 1000 64 2000")
+                    try await Task.sleep(for: .seconds(1))
+                    let (before, rate) = (keepers.cpu, try keepers.ask("clerks \(work) 1000 64 \(milliseconds)")[0])
+                    try await Task.sleep(for: .seconds(1))
+                    let cpu = (keepers.cpu - before) / (rate * Double(milliseconds) / 1_000)
+                    return [.rate: rate, .cpu: cpu, .p50: try keepers.ask("clerks \(work) 1000 1 \(milliseconds)")[1]]
+                }
+            }
+            for (work, cpu) in [(Clerk.Work.send, 2.2), (.timer, 2.5)] {
+                bars.append(Bar("effects: \(work)", .cpu, .atMost(cpu), of: "effects: plain"))
+                bars.append(Bar("effects: \(work)", .p50, .atMost(1.2), of: "effects: plain"))
+            }
+        }
+    }
+#endif

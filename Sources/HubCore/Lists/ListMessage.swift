@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What members tell each other for live lists. Any of it may be lost.
+package enum ListMessage: Equatable, Sendable {
+    /// All kinds that the sender has lists of.
+    case watches([ProcessKind])
+    /// `nil` if any entity of the kind may have changed.
+    case changed(ProcessKind, [ChangeHint]?)
+}
+
+/// Says that an entity has changed, and which lists it may be in now.
+///
+/// It needs no former values, because a list knows the entities that it depends on.
+package struct ChangeHint: Equatable, Sendable {
+    package enum Fields: Equatable, Sendable {
+        /// No query finds the entity.
+        case gone
+        case unknown
+        /// The hashes of its layout and of its entries. See ``FieldSet``.
+        case known(layout: UInt64, values: [UInt64])
+
+        package init(_ row: FieldRow?) {
+            let entries = row?.entries.split(separator: FieldSet.space) ?? []
+            if let row, (1...Limits.hints.values).contains(entries.count) {
+                self = .known(layout: XXHash64.hash(row.layout), values: entries.map { XXHash64.hash(Array($0)) })
+            } else {
+                self = row?.entries.isEmpty == true ? .gone : .unknown
+            }
+        }
+    }
+
+    /// The hash of its id.
+    package let entity: UInt64
+    package let fields: Fields
+
+    package init(entity: UInt64, _ fields: Fields) {
+        self.entity = entity
+        self.fields = fields
+    }
+
+    package static func entity(_ child: ChildID) -> UInt64 { XXHash64.hash(child.rawValue) }
+}
+
+/// What the hints of all entities in a list have in common.
+package struct ListSubject: Equatable, Sendable {
+    package let kind: ProcessKind
+    package var layout: UInt64 = 0
+    package var values: [UInt64] = []
+    /// A hint with one of these may be of any list of the kind, because only the field's type knows what it equals.
+    package var flags: [UInt64] = []
+
+    package init(_ kind: ProcessKind) { self.kind = kind }
+}
+
+extension QueryMachine {
+    package var subject: ListSubject {
+        func hash(_ field: Int, _ value: FieldValue) -> UInt64 { XXHash64.hash(fields.prefix(of: field) + value.bytes) }
+        var subject = ListSubject(fields.kind)
+        subject.layout = XXHash64.hash(fields.layout)
+        subject.values = terms.conditions.filter { $0.isExact && !fields.shapes[$0.field].needsOperator(for: $0) }
+            .map { hash($0.field, $0.value) }
+        subject.flags = fields.shapes.indices.filter { fields.shapes[$0].operators.hashesAsRaw != nil }
+            .map { hash(fields.flag(of: $0), .none) }
+        return subject
+    }
+
+    /// The entities that a page depends on: its own, and the first of the next.
+    package var entities: Set<UInt64> {
+        Set(first((terms.limit ?? 0) + 1).map { ChangeHint.entity(Self.child(at: $0.place)) })
+    }
+}

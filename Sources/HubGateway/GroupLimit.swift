@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubHTTP
+internal import Synchronization
+
+/// Counts the requests of the users who have the same key.
+final class GroupLimit<User>: Sendable {
+    private struct Buckets {
+        /// A key that is in neither has made no request for long enough to start with a full allowance.
+        var newer: [String: TokenBucket] = [:]
+        var older: [String: TokenBucket] = [:]
+        var since = ContinuousClock.now
+    }
+
+    private let full: TokenBucket
+    private let key: @Sendable (User) -> String?
+    private let buckets = Mutex(Buckets())
+
+    init(rate: Double, key: @escaping @Sendable (User) -> String?) {
+        full = TokenBucket(rate: rate, burst: max(1, rate * GatewayLimits.burstSeconds))
+        self.key = key
+    }
+
+    func admits(_ user: User, at now: ContinuousClock.Instant) -> Bool {
+        guard let key = key(user) else { return true }
+        return buckets.withLock { buckets in
+            if now > buckets.since + GatewayLimits.userTime { buckets = Buckets(older: buckets.newer, since: now) }
+            var bucket = buckets.newer[key] ?? buckets.older[key] ?? full
+            defer { buckets.newer[key] = bucket }
+            return bucket.admits(at: now)
+        }
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+public import ProcessHub
+
+/// A live list that a test follows, as a client would. ``TestCluster/follow(_:)`` makes one.
+public struct TestList<Value: Sendable>: Sendable {
+    fileprivate let follower: ListFollower<Value>
+
+    /// What the list shows once it has every call that has returned. One task may ask at a time.
+    ///
+    /// - Throws: `HubError` if the list is not live, as while the store is away.
+    public func value() async throws -> Value {
+        let key = "\(UInt64.random(in: 0 ... .max))"
+        follower.expect(command: key)
+        while true {
+            let (update, _, keys) = try await follower.next()
+            if let failure = update.failure { throw failure }
+            if keys.contains(key), let value = update.value { return value }
+        }
+    }
+}
+
+extension TestCluster {
+    /// Follows a live list for as long as the result is held.
+    ///
+    /// - Throws: `HubError` if the query is invalid.
+    public func follow<Value>(_ list: LiveQuery<Value>) throws -> TestList<Value> {
+        TestList(follower: try list.follow().get())
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// The last result of a live list, and what each of its followers has seen. Runs are numbered as they begin.
+struct SharedList {
+    struct News: Sendable {
+        var result: ListSource.Result?
+        var failure: HubError?
+        /// The commands that the result includes, of those that the follower was waiting to see.
+        var commands: [String] = []
+    }
+
+    private struct Follower {
+        let firstRun: UInt64
+        var digest: UInt64?
+        var failure: HubError.Code?
+        var commands: [(run: UInt64, key: String)] = []
+        var waiter: Promise<Void>?
+    }
+
+    let source: ListSource
+    private var followers: [UInt64: Follower] = [:]
+    private var begun: UInt64 = 0
+    private var found: (run: UInt64, result: ListSource.Result)?
+    private var failed: (run: UInt64, error: HubError)?
+
+    init(_ source: ListSource) { self.source = source }
+
+    var isUnused: Bool { followers.isEmpty }
+    var waiters: [Promise<Void>] { followers.values.compactMap(\.waiter) }
+
+    mutating func add(_ number: UInt64) { followers[number] = Follower(firstRun: begun + 1) }
+    mutating func remove(_ number: UInt64) { followers[number] = nil }
+
+    mutating func expect(command key: String, for number: UInt64) {
+        guard followers[number]?.commands.count ?? .max < Limits.awaitedCommands else { return }
+        followers[number]?.commands.append((begun + 1, key))
+    }
+
+    mutating func runBegins() { begun += 1 }
+
+    mutating func ended(with result: Result<ListSource.Result, HubError>) {
+        switch result {
+        case .success(let result): (found, failed) = ((begun, result), nil)
+        case .failure(let error): failed = (begun, error)
+        }
+    }
+
+    /// The waiters of the followers that have something to read.
+    ///
+    /// - Parameter trouble: why no list of the node is live.
+    func waiters(withNewsBeside trouble: HubError?) -> [Promise<Void>] {
+        followers.values.compactMap { news(for: $0, trouble) == nil ? nil : $0.waiter }
+    }
+
+    /// - Parameter waiter: is kept if there is nothing new.
+    mutating func read(_ number: UInt64, _ trouble: HubError?, orKeep waiter: Promise<Void>) -> News? {
+        guard var follower = followers[number] else { return nil }
+        defer { followers[number] = follower }
+        let news = news(for: follower, trouble)
+        follower.waiter = news == nil ? waiter : nil
+        guard let news else { return nil }
+        follower.digest = result(for: follower)?.digest
+        follower.failure = news.failure?.code
+        follower.commands.removeFirst(news.commands.count)
+        return news
+    }
+
+    private func result(for follower: Follower) -> ListSource.Result? {
+        found.flatMap { $0.run >= follower.firstRun ? $0.result : nil }
+    }
+
+    private func news(for follower: Follower, _ trouble: HubError?) -> News? {
+        let result = result(for: follower)
+        let failure = trouble ?? failed.flatMap { $0.run >= follower.firstRun ? $0.error : nil }
+        let commands = follower.commands.prefix { $0.run <= found?.run ?? 0 }.map(\.key)
+        // A failure stands until there is a result.
+        if result == nil, failure == nil { return nil }
+        if result?.digest == follower.digest, failure?.code == follower.failure, commands.isEmpty { return nil }
+        return News(result: result, failure: failure, commands: commands)
+    }
+}

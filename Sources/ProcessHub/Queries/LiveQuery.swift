@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+internal import Synchronization
+
+/// The results of a query: one at once, and another whenever it differs. A slow reader skips to the latest.
+///
+/// Each loop over it follows the query until its task is cancelled or the loop is left. It goes on through deploys and
+/// outages, which only ``updates`` shows. It throws `CancellationError`, or a ``HubError`` of its ``Query`` that waiting
+/// will not mend. See <doc:LiveLists>.
+public struct LiveQuery<Value: Sendable>: AsyncSequence, Sendable {
+    /// What is known of a live query.
+    public struct Update: Sendable {
+        /// The latest result, which stays during a failure; `nil` before the first.
+        public let value: Value?
+        /// Why the result may be outdated. The node keeps trying.
+        public let failure: HubError?
+        /// Whether there is a result, and it is kept current.
+        public var isLive: Bool { value != nil && failure == nil }
+    }
+
+    /// Gives the results of one loop.
+    public struct AsyncIterator: AsyncIteratorProtocol {
+        fileprivate let follower: Result<ListFollower<Value>, HubError>
+        private var digest: UInt64?
+
+        fileprivate init(_ follower: Result<ListFollower<Value>, HubError>) { self.follower = follower }
+
+        /// Waits for a result that differs from the last.
+        public mutating func next() async throws -> Value? {
+            while true {
+                let news = try await follower.get().next()
+                if let failure = news.update.failure, [.tooLarge, .undecodableResult].contains(failure.code) {
+                    throw failure
+                }
+                if let value = news.update.value, exchange(&digest, with: news.digest) != news.digest { return value }
+            }
+        }
+    }
+
+    let lists: LiveLists
+    let source: Result<ListSource, HubError>
+
+    /// Begins to follow the query.
+    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(follow()) }
+
+    /// The results, and each time that they stop or begin to be live. It follows the query until nothing holds it.
+    ///
+    /// It throws only if the query is invalid, or the hub ends.
+    public var updates: AsyncThrowingStream<Update, any Error> {
+        let follower = follow()
+        return AsyncThrowingStream { try await follower.get().next().update }
+    }
+
+    /// The same for queries that share their runs.
+    package var identity: Int { ((try? source.get())?.name).hashValue }
+
+    package func follow() -> Result<ListFollower<Value>, HubError> {
+        Result { () throws(HubError) in ListFollower(lists: lists, seat: try lists.follow(source.get())) }
+    }
+}
+
+/// Follows a live query for as long as it is held. One task may read it at a time.
+package final class ListFollower<Value: Sendable>: Sendable {
+    private let lists: LiveLists
+    private let seat: LiveLists.Seat
+
+    fileprivate init(lists: LiveLists, seat: LiveLists.Seat) {
+        self.lists = lists
+        self.seat = seat
+    }
+
+    deinit { lists.leave(seat) }
+
+    /// A later ``next()`` names the command, with a result that includes all calls which have returned by now.
+    package func expect(command key: String) { lists.expect(command: key, at: seat) }
+
+    /// Waits until there is news.
+    package func next() async throws -> (update: LiveQuery<Value>.Update, digest: UInt64?, commands: [String]) {
+        let news = try await lists.next(at: seat)
+        let update = LiveQuery.Update(value: news.result?.value as? Value, failure: news.failure)
+        return (update, news.result?.digest, news.commands)
+    }
+}
+
+extension Hub {
+    /// How often this node has run the query of a live list.
+    package var listRuns: Int { runtime.handler.records.lists.runs.load(ordering: .relaxed) }
+}

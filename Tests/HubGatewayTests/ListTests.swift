@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import Foundation
+import HubTesting
+import ProcessHub
+import TestSupport
+import Testing
+
+@testable import HubClient
+@testable import HubGateway
+
+distributed actor Chore: Entity {
+    struct State: Codable { var owner = "", steps = 0 }
+
+    static let step = Command<Nothing, Int, Never>("chore.step")
+    static let list = LiveList<Int, [Int]>("chore.list")
+    static var fields: [Field<State>] { [Field("owner", \.owner)] }
+    var state = State()
+
+    distributed func step(for owner: String) -> Int {
+        state = State(owner: owner, steps: state.steps + 1)
+        return state.steps
+    }
+}
+
+@Suite("Lists through a gateway", .live)
+struct ListTests {
+    private func run(limits: (inout GatewayLimits) -> Void = { _ in }, _ body: (Site) async throws -> Void) async throws
+    {
+        try await Site.run(nodes: 2, limits: limits) { site in
+            let (hub, banned) = (site.cluster.hub, site.banned)
+            try site.gateway[Chore.self].expose(Chore.step, allow: { _, _ in true }) { try await $0.step(for: $2.id) }
+            try site.gateway.expose(Chore.list, allow: { user, _ in !banned.value.contains(user.id) }) { limit, user in
+                hub.query(Chore.self).where(\.owner == user.id).limit(limit).liveStates()
+            } show: { page, _ in
+                page.items.map(\.steps)
+            }
+            try await body(site)
+        }
+    }
+
+    @MainActor private func follow(_ limit: Int, with client: GatewayClient) -> (Following<[Int]>, Task<Void, Never>) {
+        let list = Following<[Int]>()
+        return (list, Task { await list.follow(Chore.list, limit, with: client) })
+    }
+
+    @Test("when a command returns, its client's list shows it or is not live")
+    func ownCommand() async throws {
+        try await run { site in
+            let client = site.client()
+            let (list, task) = await follow(5, with: client)
+            defer { task.cancel() }
+            var shown = 0
+            // A busy machine may leave the list behind.
+            try await eventually {
+                guard await list.isLive else { return false }
+                let steps = try await client.call(Chore.step, "a")
+                let (value, isLive) = await MainActor.run { (list.value, list.isLive) }
+                #expect(value == [steps] || !isLive)
+                if isLive { shown += 1 }
+                return shown == 10
+            }
+        }
+    }
+
+    @Test("a list that is not told of a command says that it is behind, and catches up")
+    func lostWord() async throws {
+        try await run { site in
+            let session = SessionTransport(site.url)
+            let transport: Transport = { path, body, token in
+                let text = body.map { String(decoding: $0, as: UTF8.self).replacing(#""lists""#, with: #""other""#) }
+                return session.send(path, text.map { Data($0.utf8) }, token)
+            }
+            let client = GatewayClient(user: "ada", transport: transport) { "ada" }
+            let states = Shared<[String]>([])
+            let task = Task {
+                for await state in await client.follow(Chore.list, 5) {
+                    states.change { $0.append("\(state.value ?? []) \(state.failure ?? "live")") }
+                }
+            }
+            defer { task.cancel() }
+            try await eventually { states.value.last == "[] live" }
+            try await client.call(Chore.step, "a")
+            try await eventually { states.value.contains { $0.hasSuffix("behind") } && states.value.last == "[1] live" }
+        }
+    }
+
+    @Test("a wrong input and a lost right end in a code")
+    func refusals() async throws {
+        try await run(limits: { $0.streamTime = .milliseconds(300) }) { site in
+            let (wrong, first) = await follow(0, with: site.client("bob"))
+            let (list, second) = await follow(5, with: site.client())
+            defer { for task in [first, second] { task.cancel() } }
+            try await eventually { await wrong.failure == "invalidConfiguration" }
+            try await eventually { await list.isLive }
+            site.banned.change { $0.insert("ada") }
+            try await eventually { await list.failure == "forbidden" }
+            let forged = await site.client("eve").follow(LiveList<String, [Int]>(Chore.list.name), "five")
+            #expect(await forged.first { $0.failure != nil }?.failure == "undecodableArguments")
+        }
+    }
+
+    @Test("users with the same key share a limit")
+    func groups() async throws {
+        try await run { site in
+            site.gateway.limit(requestsPerSecond: 0.0001) {
+                $0.id.split(separator: "@").dropFirst().first.map(String.init)
+            }
+            func asks(_ user: String) async -> Bool {
+                (try? await site.client(user).read(API.look, "p", within: .zero)) != nil
+            }
+            var answers: [Bool] = []
+            for user in ["ada@acme", "bob@acme", "eve@other", "free", "free"] { answers.append(await asks(user)) }
+            #expect(answers == [true, false, true, true, true])
+        }
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Foundation
+import HubTesting
+import ProcessHub
+import Synchronization
+import TestSupport
+import Testing
+
+@Suite("Jobs", .live)
+struct JobTests {
+    private struct Away: Error {}
+    private final class Runs: Sendable { let all = Mutex([String]()) }
+    private let runs = Runs()
+
+    private func job(_ release: String, hours: Int) -> Job {
+        Job("tidy", every: .seconds(hours * 3_600)) { [runs] _ in runs.all.withLock { $0.append(release) } }
+    }
+
+    private func runs(inHours hours: Int, of cluster: TestCluster) async throws -> [String] {
+        try await cluster.advance(by: .seconds(hours * 3_600 + 60))
+        return runs.all.withLock { all in
+            defer { all = [] }
+            return all
+        }
+    }
+
+    @Test(
+        "a job runs once in the cluster, and a release changes and removes it",
+        arguments: FullRun.cases([TestStore.shared, .none]))
+    func releases(store: TestStore) async throws {
+        try await withTestCluster(nodes: 2, store: store) {
+            $0.jobs = [job("first", hours: 2)]
+        } body: { cluster in
+            #expect(try await runs(inHours: 5, of: cluster) == ["first", "first"])
+            try await cluster.deploy { $0.jobs = [job("second", hours: 2)] }
+            #expect(try await runs(inHours: 1, of: cluster) == ["second"], "a deploy does not put it off")
+            try await cluster.deploy { $0.jobs = [job("third", hours: 1)] }
+            #expect(try await runs(inHours: 3, of: cluster) == ["third", "third", "third"])
+            try await cluster.deploy { $0.jobs = [Job("other", every: .seconds(86_400)) { _ in }] }
+            #expect(try await runs(inHours: 3, of: cluster).isEmpty)
+            try await cluster.deploy { $0.jobs = [] }
+            #expect(try await runs(inHours: 30, of: cluster).isEmpty)
+        }
+    }
+
+    @Test("a run that fails is repeated, also after a crash")
+    func failure() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) { [runs] in
+            $0.jobs = [
+                Job("tidy", every: .seconds(7_200)) { _ in
+                    runs.all.withLock { $0.append("run") }
+                    if runs.all.withLock({ $0.count }) < 3 { throw Away() }
+                }
+            ]
+        } body: { cluster in
+            try await cluster.advance(by: .milliseconds(7_200_100))
+            try await cluster.restartAll(crashing: true)
+            #expect(try await runs(inHours: 1, of: cluster).count == 3)
+        }
+    }
+
+    @Test("a wrong job is refused by its name")
+    func mistakes() {
+        let cases = [
+            [job("", hours: 1), job("", hours: 2)], [job("", hours: 0)],
+            [Job("tidy", every: DateComponents(hour: 25), in: .gmt) { _ in }],
+        ]
+        for jobs in cases {
+            let error = #expect(throws: HubError.self) { try Hub("h", on: Node(name: "a")) { $0.jobs = jobs } }
+            #expect(error?.message.hasPrefix(#"the job "tidy": "#) == true)
+        }
+    }
+}
