@@ -22,7 +22,7 @@ public struct TestList<Value: Sendable>: Sendable {
 }
 
 extension TestCluster {
-    /// Follows a live list for as long as the result is held.
+    /// Follows a live list for as long as the result is held, or until a deploy or a restart of all nodes.
     ///
     /// - Throws: `HubError` if the query is invalid.
     public func follow<Value>(_ list: LiveQuery<Value>) throws -> TestList<Value> {

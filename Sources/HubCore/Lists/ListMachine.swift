@@ -11,7 +11,7 @@ package typealias ListID = UInt64
 /// 4. The runs of one list never overlap, so its results never go back.
 /// 5. All runs together take at most the time of one connection, and a small part of that while the node saves.
 package struct ListMachine: Sendable {
-    package enum Effect: Equatable, Sendable {
+    package enum Action: Equatable, Sendable {
         /// It may be for this node.
         case send(ListMessage, to: NodeName)
         /// Run its query, and report with ``ListMachine/ended(_:_:besideSaves:at:)``.
@@ -44,7 +44,7 @@ package struct ListMachine: Sendable {
 
     private let node: NodeName
     private var members: [NodeName]
-    private var effects: [Effect] = []
+    private var actions: [Action] = []
     private var watchers = ListWatchers()
     private var lists: [ListID: List] = [:]
     private var indexes: [ProcessKind: ListIndex] = [:]
@@ -80,11 +80,11 @@ package struct ListMachine: Sendable {
     private var budgetOpens: Instant { paidUntil.advanced(by: .zero - Limits.listBudget.burst) }
 
     /// Call this after each event.
-    package mutating func proceed(at now: Instant) -> [Effect] {
+    package mutating func proceed(at now: Instant) -> [Action] {
         if let nextAnnouncement, nextAnnouncement <= now { announce(at: now) }
-        effects += watchers.takeMessages(at: now).map { .send($0.message, to: $0.to) }
+        actions += watchers.takeMessages(at: now).map { .send($0.message, to: $0.to) }
         while runs.count < Limits.listRuns, budgetOpens <= now, let id = takeNext(at: now) { begin(id, at: now) }
-        return exchange(&effects, with: [])
+        return exchange(&actions, with: [])
     }
 
     // MARK: Changes and members
@@ -97,7 +97,7 @@ package struct ListMachine: Sendable {
     package mutating func received(_ message: ListMessage, from peer: NodeName, at now: Instant) {
         switch message {
         case .watches(let kinds):
-            for kind in watchers.set(kinds, for: peer, at: now) { effects.append(.send(.changed(kind, nil), to: peer)) }
+            for kind in watchers.set(kinds, for: peer, at: now) { actions.append(.send(.changed(kind, nil), to: peer)) }
         case .changed(let kind, let hints):
             for id in indexes[kind]?.lists(concernedBy: hints) ?? [] { schedule(id, at: now) }
             for (id, run) in runs where run.kind == kind {
@@ -117,8 +117,8 @@ package struct ListMachine: Sendable {
 
     /// Messages to and from the peer may have been lost.
     package mutating func linked(_ peer: NodeName) {
-        for kind in watchers.kinds(watchedBy: peer) { effects.append(.send(.changed(kind, nil), to: peer)) }
-        if !announced.isEmpty { effects.append(.send(.watches(announced), to: peer)) }
+        for kind in watchers.kinds(watchedBy: peer) { actions.append(.send(.changed(kind, nil), to: peer)) }
+        if !announced.isEmpty { actions.append(.send(.watches(announced), to: peer)) }
     }
 
     package mutating func anythingChanged(at now: Instant) { for id in lists.keys.sorted() { schedule(id, at: now) } }
@@ -126,7 +126,7 @@ package struct ListMachine: Sendable {
     private mutating func announce(at now: Instant) {
         announced = indexes.keys.sorted()
         nextAnnouncement = announced.isEmpty ? nil : now.advanced(by: Limits.watching.renewal)
-        for member in members { effects.append(.send(.watches(announced), to: member)) }
+        for member in members { actions.append(.send(.watches(announced), to: member)) }
     }
 
     // MARK: Followers
@@ -181,7 +181,7 @@ package struct ListMachine: Sendable {
         runs[id] = Run(kind: list.kind, began: now, isAwaited: list.isAwaited)
         lists[id]?.isAwaited = false
         lists[id]?.due = .distantFuture
-        effects.append(.run(id))
+        actions.append(.run(id))
     }
 
     /// - Parameter besideSaves: whether the node has saves under way, or lacks processor time.

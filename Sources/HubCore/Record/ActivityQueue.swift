@@ -65,9 +65,14 @@ package struct ActivityQueue<Waiter: Hashable & Sendable>: Sendable {
     }
 
     /// Call this before the process claims its place. From now on, it gets a new entry if it asks.
-    package mutating func found(_ waiter: Waiter) {
-        for entry in [true, false].map({ Entry(waiter: waiter, isUrgent: $0) })
-        where numbers[entry] ?? .max <= served[entry.isUrgent, default: 0] { numbers[entry] = nil }
+    ///
+    /// - Returns: whether the place is meant for an urgent activity.
+    @discardableResult
+    package mutating func found(_ waiter: Waiter) -> Bool {
+        let urgent = Entry(waiter: waiter, isUrgent: true)
+        let isUrgent = numbers[urgent] ?? .max <= served[true, default: 0]
+        numbers[Entry(waiter: waiter, isUrgent: isUrgent)] = nil
+        return isUrgent
     }
 
     /// The place was not claimed, as by a process that has moved away. Call ``offer(at:)`` next.

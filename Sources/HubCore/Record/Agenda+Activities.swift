@@ -228,18 +228,23 @@ extension Agenda {
 // MARK: - Places and reports
 
 extension Agenda {
-    /// Whether to ask for a place ahead of other processes.
-    package func hasUrgent(_ name: MethodName) -> Bool { activities.lines[name]?.waiting.urgent.isEmpty == false }
+    /// Ask for a place with each of these.
+    package func urgencies(of name: MethodName) -> [Bool] {
+        guard let waiting = activities.lines[name]?.waiting, !waiting.urgent.isEmpty else { return [false] }
+        return waiting.usual.isEmpty ? [true] : [true, false]
+    }
 
     /// Takes a place that the node offers.
     ///
     /// - Parameter stamp: unique, and minted by this node.
     /// - Returns: `false` if no activity waits for it any more.
-    package mutating func claim(_ name: MethodName, as stamp: Stamp, at now: Instant, wall: WallTime) -> Bool {
+    package mutating func claim(
+        _ name: MethodName, as stamp: Stamp, isUrgent: Bool = false, at now: Instant, wall: WallTime
+    ) -> Bool {
         activities.lines[name]?.reminder = nil
         guard beginsActivities, let terms = settings.activities[name] else { return false }
         defer { if activities.lines[name]?.waiting.isEmpty == true { activities.lines[name] = nil } }
-        while let receiver = activities.lines[name]?.waiting.popFirst() {
+        while let receiver = activities.lines[name]?.waiting.popFirst(preferringUrgent: isUrgent) {
             guard activities.stages[receiver] == .queued, var send = state.sends[receiver]?.first else { continue }
             if send.abandoned != nil { continue }
             send.failures.count += 1

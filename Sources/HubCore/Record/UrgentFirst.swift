@@ -19,6 +19,11 @@ struct UrgentFirst<Element: Sendable>: Sendable {
     mutating func popFirst() -> Element? {
         let isUrgent = !urgent.isEmpty && (usual.isEmpty || urgentInARow < Limits.urgentInARow)
         urgentInARow = isUrgent && !usual.isEmpty ? urgentInARow + 1 : 0
-        return isUrgent ? urgent.popFirst() : usual.popFirst()
+        return popFirst(preferringUrgent: isUrgent)
+    }
+
+    /// For a queue whose turns are counted elsewhere.
+    mutating func popFirst(preferringUrgent: Bool) -> Element? {
+        preferringUrgent ? urgent.popFirst() ?? usual.popFirst() : usual.popFirst() ?? urgent.popFirst()
     }
 }

@@ -27,7 +27,7 @@ extension HostedHub {
     func tellLists(of batch: [StoreWrite]) {
         changeLists { machine in
             for case .state(let child) in batch.map(\.key) {
-                machine.changed(ChildID(entity: child.rawValue, of: Self.listedKind), .unknown)
+                machine.changed(ChildID("\(Self.listedKind):\(child)"), .unknown)
             }
         }
     }

@@ -4,10 +4,6 @@ public import Foundation
 
 /// Work that runs at set times, once in the whole cluster. List it in ``HubConfiguration/jobs``.
 ///
-/// ```swift
-/// $0.jobs = [Job("archive", every: DateComponents(hour: 3), in: .gmt) { hub in try await archive(in: hub) }]
-/// ```
-///
 /// See <doc:Timers#A-nightly-job>.
 public struct Job: Sendable {
     enum Times: Sendable {

@@ -48,8 +48,10 @@ extension Records {
             }
         }
         for name in step.asks {
-            let (isUrgent, wall) = (record.state.withLock { $0.agenda.hasUrgent(name) }, wall)
-            let behind = activities.state.withLock { $0.lanes[name]?.queue.ask(holder, isUrgent: isUrgent) } ?? 0
+            let (urgencies, wall) = (record.state.withLock { $0.agenda.urgencies(of: name) }, wall)
+            let behind = activities.state.withLock { state in
+                urgencies.compactMap { state.lanes[name]?.queue.ask(holder, isUrgent: $0) }.min() ?? 0
+            }
             if behind > 0 { record.change { $0.agenda.waits(for: name, behind: behind, at: wall) } }
             offerPlaces(of: name)
         }
@@ -115,7 +117,7 @@ extension Records {
 
     /// A process that is on another node by now has asked there.
     private func claim(_ name: MethodName, for holder: Holder) {
-        activities.state.withLock { $0.lanes[name]?.queue.found(holder) }
+        let isUrgent = activities.state.withLock { $0.lanes[name]?.queue.found(holder) } == true
         let record =
             if let key = holder.orphan { state.withLock { $0.orphans[key] } } else {
                 instance(of: holder.child)?.info.record
@@ -123,7 +125,7 @@ extension Records {
         let (stamp, wall) = (calls.server.mintEpoch().stamp, wall)
         let isClaimed = record?.change { state in
             state.isClosed == (holder.orphan != nil)
-                && state.agenda.claim(name, as: stamp, at: Clock.elapsed(), wall: wall)
+                && state.agenda.claim(name, as: stamp, isUrgent: isUrgent, at: Clock.elapsed(), wall: wall)
         }
         if isClaimed != true { activities.state.withLock { $0.lanes[name]?.queue.declined() } }
     }

@@ -10,7 +10,7 @@ import TestPostgres
 import TestSupport
 import Testing
 
-private distributed actor Purse: Entity {
+private distributed actor Pouch: Entity {
     struct State: Codable {
         var owner = ""
         var coins = 0
@@ -67,7 +67,7 @@ struct LiveListTests {
             let server = try await PostgresServer()
             defer { server.end() }
             try await withTestCluster(nodes: nodes) { [address = server.address()] in
-                $0.processes = [Purse.self]
+                $0.processes = [Pouch.self]
                 $0.store = .postgres(address)
                 $0.allowsTransactions = true
             } body: {
@@ -78,7 +78,7 @@ struct LiveListTests {
 
     private func followChanges(in cluster: TestCluster) async throws {
         let hub = cluster.hub
-        let mine = hub.query(Purse.self).where(\.owner == "ada").sorted(by: \.coins, .descending).limit(2)
+        let mine = hub.query(Pouch.self).where(\.owner == "ada").sorted(by: \.coins, .descending).limit(2)
         let states = Seen(mine.liveStates()) { $0.items.map { "\($0.key)\($0.coins)\($0.note)" } }
         let hasMore = Seen(mine.liveKeys()) { $0.next != nil }
         let count = Seen(mine.liveCount()) { $0 }
@@ -89,18 +89,20 @@ struct LiveListTests {
         }
         try await expect([], of: 0)
         for (coins, key) in ["a", "b", "c", "d", "e"].enumerated() {
-            try await hub[Purse.self, key].put(.init(owner: "ada", coins: coins))
+            try await hub[Pouch.self, key].put(.init(owner: "ada", coins: coins))
         }
         try await expect(["e4", "d3"], of: 5)
-        _ = try? await hub[Purse.self, "e"].add(-9)
-        try await hub[Purse.self, "d"].put(.init(owner: "ada", coins: 3, note: "!"))
+        _ = try? await hub[Pouch.self, "e"].add(-9)
+        try await hub[Pouch.self, "d"].put(.init(owner: "ada", coins: 3, note: "!"))
         try await expect(["e4", "d3!"], of: 5)
-        try await hub[Purse.self, "a"].put(.init(owner: "bob"))
+        try await hub[Pouch.self, "a"].put(.init(owner: "bob"))
         try await expect(["e4", "d3!"], of: 4)
-        try await cluster.deploy { _ in }
-        try await hub.stop("Purse:e")
+        let host = try cluster.host(of: "Pouch:e")
+        try await cluster.leave(host)
+        try await cluster.restart(host)
+        try await hub.stop("Pouch:e")
         try await expect(["d3!", "c2"], of: 3)
-        try await hub.erase(Purse.self, "b")
+        try await hub.erase(Pouch.self, "b")
         try await expect(["d3!", "c2"], of: 2)
         try await cluster.advance(by: .seconds(4_200))
         try await expect([], of: 0)
@@ -112,7 +114,7 @@ struct LiveListTests {
         arguments: FullRun.cases([TestStore.shared, .none, .perNode]))
     func changes(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store) {
-            $0.processes = [Purse.self]
+            $0.processes = [Pouch.self]
         } body: {
             try await followChanges(in: $0)
         }
@@ -122,10 +124,10 @@ struct LiveListTests {
     func indexed() async throws {
         try await onPostgres(nodes: 2) { cluster in
             try await followChanges(in: cluster)
-            let (one, other) = (cluster.hub[Purse.self, "x"], cluster.hub[Purse.self, "y"])
+            let (one, other) = (cluster.hub[Pouch.self, "x"], cluster.hub[Pouch.self, "y"])
             try await one.put(.init(owner: "eve", coins: 20))
             try await other.put(.init(owner: "eve"))
-            let list = cluster.hub.query(Purse.self).where(\.owner == "eve").liveStates()
+            let list = cluster.hub.query(Pouch.self).where(\.owner == "eve").liveStates()
             let seen = Seen(list) { $0.items.map(\.coins) }
             try await seen.shows([20, 0])
             for _ in 0..<20 {
@@ -142,9 +144,9 @@ struct LiveListTests {
     @Test("a list says when the store is away, and an invalid one throws")
     func outage() async throws {
         try await withTestCluster(nodes: 1, store: .shared) {
-            $0.processes = [Purse.self]
+            $0.processes = [Pouch.self]
         } body: { cluster in
-            let all = cluster.hub.query(Purse.self)
+            let all = cluster.hub.query(Pouch.self)
             let seen = Seen(all.liveCount().updates) { "\($0.value ?? -1) \($0.isLive)" }
             try await seen.shows("0 true")
             try await cluster.setStore(.unavailable)
@@ -156,21 +158,21 @@ struct LiveListTests {
     }
 
     private func add(in cluster: TestCluster) async throws {
-        let all = cluster.hub.query(Purse.self).limit(1)
+        let all = cluster.hub.query(Pouch.self).limit(1)
         #expect(try await all.sum(\.coins) == 0)
         let prices = ["0.10000000000000000000001", "-1.55", "1e10", "0", ""].map { Decimal(string: $0) }
         for (place, coins) in [Int.max, .max, .min, -5, 0].enumerated() {
-            let state = Purse.State(
+            let state = Pouch.State(
                 owner: place < 2 ? "ada" : "bob", coins: coins, price: prices[place], serial: place == 0 ? .max : 0,
                 weight: 0.25)
-            try await cluster.hub[Purse.self, "\(place)"].put(state)
+            try await cluster.hub[Pouch.self, "\(place)"].put(state)
         }
         #expect(try await all.sum(\.coins) == .max - 6)
         #expect(try await all.sum(\.serial) == .max)
         #expect(try await all.sum(\.price) == Decimal(string: "9999999998.55000000000000000000001"))
         #expect(try await all.where(\.owner == "bob").sum(\.weight) == 0.75)
         let overflow = await #expect(throws: HubError.self) { try await all.where(\.owner == "ada").sum(\.coins) }
-        try await cluster.hub[Purse.self, "huge"].put(.init(price: Decimal(string: "1e40")))
+        try await cluster.hub[Pouch.self, "huge"].put(.init(price: Decimal(string: "1e40")))
         let loss = await #expect(throws: HubError.self) { try await all.sum(\.price) }
         #expect(overflow?.code == .tooLarge && loss?.code == .tooLarge)
     }
@@ -178,7 +180,7 @@ struct LiveListTests {
     @Test("a sum is exact, or throws")
     func sums() async throws {
         try await withTestCluster(nodes: 1, store: .shared) {
-            $0.processes = [Purse.self]
+            $0.processes = [Pouch.self]
         } body: {
             try await add(in: $0)
         }

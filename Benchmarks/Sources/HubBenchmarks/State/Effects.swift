@@ -37,7 +37,7 @@ distributed actor Clerk: Entity {
         /// The CPU time includes the delivery of the send, and the call of the timer.
         mutating func addEffects(port: Int) {
             for work in Clerk.Work.allCases {
-                add("effects: \(work)") { [milliseconds] in
+                add("effects: \(work)") { [milliseconds = 4 * milliseconds] in
                     let keepers = try Keepers(.postgres, database: .empty(on: port))
                     _ = try keepers.ask("clerks \(work) 1000 64 2000")
                     try await Task.sleep(for: .seconds(1))

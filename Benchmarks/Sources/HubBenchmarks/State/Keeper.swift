@@ -167,7 +167,7 @@ struct Keeper: Sendable {
             guard let work = Clerk.Work(rawValue: request[1]) else { throw WrongAnswer() }
             return try await measure(numbers) { try await hub[Clerk.self, "\($0)"].perform(work) }
         case "memos": return try await measure(numbers) { _ = try await hub[Memo.self, "\($0)"].write() }
-        case "delays": return try await Memo.delays(in: hub)
+        case "lag": return try await Memo.delays(in: hub)
         case "watch":
             try await Memo.followLists(from: numbers[0], in: hub)
             return [0]

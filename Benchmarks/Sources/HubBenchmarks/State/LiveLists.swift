@@ -53,7 +53,7 @@ distributed actor Memo: Entity {
                     let keepers = try Keepers(.postgres, database: .empty(on: port, named: "memos"))
                     _ = try keepers.ask("memos \(Memo.users) 64 2000")
                     for node in 0..<3 where isWatched { _ = try keepers.ask("watch \(node)", on: node) }
-                    let delays = try keepers.ask("delays")
+                    let delays = try keepers.ask("lag")
                     // The lists of that measurement are forgotten meanwhile.
                     try await Task.sleep(for: .seconds(11))
                     let rate = try keepers.ask("memos \(Memo.users) 64 \(3 * milliseconds)")[0]
