@@ -53,9 +53,9 @@ extension Gateway {
 
     /// Tells the gateways that stream a client's lists that one of its commands has been answered.
     func showInLists(_ call: Wire.Call, of caller: Caller) {
-        guard let client = call.lists, let key = call.key, var signal = try? RawSignal(checking: "done", 0) else {
-            return
-        }
+        guard let client = call.lists, let key = call.key, key.isWord(atMost: GatewayLimits.keyBytes),
+            var signal = try? RawSignal(checking: "done", 0)
+        else { return }
         signal.client = key
         hub.passOn(signal, of: Self.channel(of: client, caller))
     }
