@@ -41,6 +41,7 @@ extension PrometheusMetrics {
         "process_hub_refused_epochs_total": "Epochs from more than a year ahead: a clock is wrong.",
         "process_hub_refused_frames_total": "Frames from peers that this node rejected.",
         "process_hub_states_set_aside_total": "States that lost a fork and were set aside.",
+        "process_hub_list_runs_total": "Queries that this node has run for live lists.",
         "process_hub_repeated_transactions_total": "Attempts of transactions after the first, on the caller's node.",
         "process_hub_transaction_restarts_total": "Entities that restarted to learn the outcome of a transaction.",
         "process_hub_transactions_total": "Transactions that this node has committed.",

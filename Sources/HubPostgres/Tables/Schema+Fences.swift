@@ -2,7 +2,7 @@
 
 // The revision in which a fence refuses the states of earlier instances, whichever release writes them.
 //
-// The rule holds for a state that is offered, or whose write reads its fence. Those are the saves that a reply may wait
+// The rule holds for a state whose write reads its fence, or has bounds. Those are the saves that a reply may wait
 // for. A copy of a store, and the last save of a kind that saves at intervals, may rightly be older than the fence.
 extension Schema {
     static let fences = [

@@ -48,6 +48,8 @@ struct Meters: Sendable {
         case repeatedTransaction = "repeated_transactions"
         /// An entity has restarted to learn the outcome of a transaction.
         case transactionRestart = "transaction_restarts"
+        /// This node has run the query of a live list.
+        case listRun = "list_runs"
         /// An epoch was more than a year ahead.
         case refusedEpoch = "refused_epochs"
         /// A hook threw, or changed a child into one that breaks a limit.

@@ -34,10 +34,12 @@ final class LiveLists: Sendable {
     private static let ended = HubError(.nodeStopped, "a live list: its hub has ended", outcome: .notExecuted)
     private let state: Mutex<State>
     private let watched = Atomic(false)
-    /// How many queries it has run.
-    let runs = Atomic(0)
+    private let meters: Meters
 
-    init(on node: NodeName) { state = Mutex(State(machine: ListMachine(on: node))) }
+    init(on node: NodeName, _ meters: Meters) {
+        state = Mutex(State(machine: ListMachine(on: node)))
+        self.meters = meters
+    }
 
     func bind(_ callbacks: HubCallbacks) { state.withLock { $0.callbacks = callbacks } }
 
@@ -165,7 +167,7 @@ final class LiveLists: Sendable {
     }
 
     private func run(_ source: ListSource, as id: ListID, _ callbacks: HubCallbacks) async {
-        runs.add(1, ordering: .relaxed)
+        meters.count(.listRun)
         let result: Result<ListSource.Result, HubError>
         do { result = .success(try await source.run()) } catch { result = .failure(error) }
         let outcome = (try? result.get()).map { ListMachine.Outcome.found($0.entities) } ?? .failed

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
-internal import Synchronization
 
 /// The results of a query: one at once, and another whenever it differs. A slow reader skips to the latest.
 ///
@@ -81,9 +80,4 @@ package final class ListFollower<Value: Sendable>: Sendable {
         let update = LiveQuery.Update(value: news.result?.value as? Value, failure: news.failure)
         return (update, news.result?.digest, news.commands)
     }
-}
-
-extension Hub {
-    /// How often this node has run the query of a live list.
-    package var listRuns: Int { runtime.handler.records.lists.runs.load(ordering: .relaxed) }
 }

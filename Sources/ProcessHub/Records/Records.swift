@@ -81,7 +81,7 @@ final class Records: Sendable {
         self.instances = instances
         self.hooks = hooks
         self.logger = logger
-        lists = LiveLists(on: instances.calls.name)
+        lists = LiveLists(on: instances.calls.name, instances.calls.meters)
         alarms = Alarms(instances.calls)
         overdue = OverdueTimers(places: overdueTimers, instances.calls.deadlines)
     }
