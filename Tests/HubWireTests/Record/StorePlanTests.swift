@@ -266,7 +266,7 @@ import Testing
     func hint(keepsOrder: Bool) throws {
         var plan = StorePlan(isShared: true, keepsOrder: keepsOrder)
         var state = HandedState(bytes: [1], gate: RecordFormTests.gate)
-        state.due = 5
+        state.due = WallTime(0).later(by: .seconds(60))
         let copy = FoundCopy(state: state, number: 1, child: Child(id: "c", kind: "k"))
         plan.add(try #require(try StoredForm.write(.saveState("c", copy), for: .none, at: 0) { .none }))
         var writes: [[StoreKey]] = []

@@ -106,7 +106,7 @@ struct LiveListTests {
         try await expect(["d3!", "c2"], of: 2)
         try await cluster.advance(by: .seconds(4_200))
         try await expect([], of: 0)
-        #expect(!states.all.joined().contains("e-5") && zip(states.all, states.all.dropFirst()).allSatisfy(!=))
+        #expect(!states.all.joined().contains("e-5") && zip(count.all, count.all.dropFirst()).allSatisfy(!=))
     }
 
     @Test(
