@@ -39,13 +39,17 @@ extension Node {
         try body?.result()
     }
 
-    private func serve(beside body: NodeBody?) async throws(HubError) {
+    private func checkSettingsAndLimits() throws(HubError) {
         try validateCallDeadline()
         try validateTraits()
         try validateNetwork()
         try validateShutdownTime()
         try ThreadLimit.check()
         _ = FileLimit.budget
+    }
+
+    private func serve(beside body: NodeBody?) async throws(HubError) {
+        try checkSettingsAndLimits()
         try await RuntimeAssumption.checkAll(logger: logger)
         let settings = try plan.settings(adding: addedSeeds.withLock { $0 }, rig: calls.rig)
         let names = try plan.names()
