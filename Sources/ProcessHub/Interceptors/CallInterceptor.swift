@@ -7,6 +7,13 @@ public import Instrumentation
 ///
 /// A hub's ``HubConfiguration/interceptors`` run twice for each call: on the caller's node, and inside the turn on the
 /// process's node. See <doc:CallingProcesses>.
+///
+/// The caller gets the error that an interceptor throws, with one exception. If it is thrown before `next` on the
+/// process's side, and is not among the kind's `errors`, it arrives as a ``HubError`` with the outcome `notExecuted`. A
+/// `HubError` keeps its code, and any other error becomes ``HubError/Code/refused``.
+///
+/// To change the deadline or the tracing context, call `next` inside `withCallDeadline` or `ServiceContext.withValue`.
+/// `withLocal` and calls on `self` are not intercepted.
 public protocol CallInterceptor: Sendable {
     /// Handles one side of a call. Throw before calling `next` to refuse it.
     ///

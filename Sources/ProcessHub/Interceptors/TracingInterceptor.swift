@@ -8,6 +8,29 @@ internal import Tracing
 ///
 /// A call has a client span and a server span, named like `Cart/add(_:)`, with OpenTelemetry's `rpc.*` attributes. See
 /// <doc:OperatingACluster>.
+///
+/// A cast has a producer span and a consumer span instead. The other spans are internal:
+///
+/// - `process_hub activity NAME` is one attempt of an activity. It begins a trace of its own.
+/// - `process_hub transaction attempt` is one attempt of a transaction, on the caller's node.
+/// - `process_hub transaction wait` is an entity's wait for the later entities of that attempt, and for the commit.
+/// - `process_hub wake` finds and starts a process, inside the call that caused it.
+/// - `process_hub move` is one attempt to move a process, on the node that it leaves.
+///
+/// All have the attributes `process_hub.hub`, `process_hub.child` and `process_hub.node`, and a move has
+/// `process_hub.target`. A failed call or wake has `error.type`, and `process_hub.outcome` if the error is a
+/// ``HubError``.
+///
+/// The variable `OTEL_SEMCONV_STABILITY_OPT_IN` chooses the form of the RPC attributes:
+///
+/// | Attribute | Unset | `rpc/dup` | `rpc` |
+/// |---|---|---|---|
+/// | `rpc.system.name` | `process_hub` | The same | The same |
+/// | `rpc.status_code` | The code of a ``HubError`` | The same | The same |
+/// | `rpc.method` | `add(_:)` | `Cart/add(_:)` | `Cart/add(_:)` |
+/// | `rpc.system`, `rpc.service` | `process_hub`, `Cart` | The same | Absent |
+///
+/// Only the headers that the instrument injects are sent. If they exceed 2 KiB, the longest are dropped.
 public struct TracingInterceptor: CallInterceptor {
     /// The names of attributes before and after version 1.37 of OpenTelemetry's conventions. Both have `rpc.method`,
     /// with different values, so the earlier value stays until the operator opts in.

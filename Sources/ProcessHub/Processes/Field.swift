@@ -6,6 +6,11 @@ internal import Synchronization
 /// A part of an entity's state that queries can compare and sort by.
 ///
 /// See <doc:Queries>.
+///
+/// An enum or another `RawRepresentable` is compared by its own operators. If it is not `Comparable`, it is sorted by
+/// its raw value. `false` sorts before `true`. NaN equals nothing, is in no range, and sorts just after `nil`.
+///
+/// If values hash unlike their raw values, as names that ignore case do, a query for equality has to read their states.
 public struct Field<State>: @unchecked Sendable {  // A key path does not change.
     let name: String
     let path: PartialKeyPath<State>
@@ -34,6 +39,13 @@ public struct Field<State>: @unchecked Sendable {  // A key path does not change
 /// An index of several fields, with which PostgreSQL reads less for some queries. It changes no result.
 ///
 /// See <doc:Queries#Keeping-a-query-fast>.
+///
+/// An index serves the queries that have `==` or `contains` for all its fields but the last. A kind can declare 32
+/// indexes, including each `sortedBy`. An index has up to 8 fields, and one of them may be a collection. A save that
+/// changes one of those fields replaces one more row, or one for each element of the collection.
+///
+/// If an entity's values need over 2 000 bytes in one entry, or over 64 KiB in all, each query that uses the index
+/// reads that entity's state.
 public struct FieldIndex: Sendable {
     let shape: IndexShape
 
