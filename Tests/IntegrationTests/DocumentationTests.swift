@@ -361,12 +361,22 @@ struct DocumentationTests {
         #expect(pieces.isEmpty, "the article lacks code that is marked for it")
     }
 
+    @Test("the manual has at most 55 000 words")
+    func length() throws {
+        var words = 0
+        for name in articles {
+            let text = try Repository.text(of: "\(catalog)/\(name).md")
+            words += text.split(whereSeparator: \.isWhitespace).count
+        }
+        #expect(words <= 55_000)
+    }
+
     /// The manifest of a package, or an addition to it.
     private static var manifest: Regex<Substring> { #/```swift\n(?:// swift-tools-version|package\.)(?:.|\n)*?```/# }
 
-    @Test("the first guide's manifest matches an example's, except for names, paths and traits")
+    @Test("the manual's manifest matches an example's, except for names, paths and traits")
     func firstManifest() throws {
-        let guide = try Repository.text(of: "\(catalog)/GettingStarted.md")
+        let guide = try Repository.text(of: "\(catalog)/WithoutTheStarter.md")
         let found = try #require(guide.firstMatch(of: Self.manifest)).output.split(separator: "\n")
         let example = try Repository.text(of: "Examples/hello-hub/Package.swift")
             .replacing("// SPDX-License-Identifier: Apache-2.0\n", with: "")

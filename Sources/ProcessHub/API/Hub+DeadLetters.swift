@@ -3,7 +3,7 @@
 public import HubCore
 internal import HubTransport
 
-/// A send that was given up, and that no answer method was told of. See <doc:ExactlyOnce>.
+/// A send that was given up, and that no answer method was told of. See <doc:Sends>.
 public struct DeadLetter: Sendable, Identifiable {
     /// Its sender, receiver, last error, outcome and arguments.
     public let failed: FailedSend

@@ -54,7 +54,7 @@ extension Hub {
     ///
     /// The instance ends wherever it runs, and only a new start brings the child back. Cancelling the task cancels
     /// neither the wait nor the stop. A process may stop itself: this method returns, and the process ends after the
-    /// calling method returns. Its saved sends are still delivered: see <doc:ExactlyOnce>.
+    /// calling method returns. Its saved sends are still delivered: see <doc:Sends>.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/notStored`` or ``HubError/Code/deadlineExceeded`` at the deadline, and others.

@@ -15,7 +15,7 @@ extension HubProcess {
     ///
     /// It returns without waiting. The call leaves after this process's state has been saved, and is repeated until the
     /// receiver has saved its own. Sends to one receiver run in order. One that cannot be delivered ends in the hook
-    /// ``HookKey/sendFailed`` and as a ``DeadLetter``. See <doc:ExactlyOnce>.
+    /// ``HookKey/sendFailed`` and as a ``DeadLetter``. See <doc:Sends>.
     ///
     /// - Parameters:
     ///   - receiver: a reference from ``Hub/process(_:as:orStart:metadata:tags:idle:)`` starts it if necessary.
@@ -110,6 +110,9 @@ extension ProcessContext {
 
 extension HookKey where Payload == FailedSend {
     /// A process on this node has given up a send. A crash, a move or a stop may report the same send again.
+    ///
+    /// If your hook gives money back, do that only when the outcome is not `unknown`, and use the send's id as the
+    /// idempotency key of the refund. A move or a stop of the sender does not wait for the hook.
     public static var sendFailed: Self { Self("sendFailed") }
 }
 

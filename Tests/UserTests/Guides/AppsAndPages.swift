@@ -63,7 +63,7 @@ enum AppsGuide {
     }
 
     static func serve(_ router: Router<BasicRequestContext>, beside node: Node) async throws {
-        // Doc: AppsAndPages.md
+        // Doc: WithoutTheStarter.md
         node.contain()
         try await Application(router: router, server: .http1WithSafeShutdown(), services: [node]).runService()
         // Doc: end

@@ -78,7 +78,7 @@ final class BackupTests: Sendable {
         #expect(try await hub.stored().filter(\.isAsleep).map(\.id) == asleep.sorted())
         for id in awake + asleep { #expect(try await coins(id, in: hub) == 7) }
         #expect(try await hub.process("echo", as: Echo.self).say() == "hello")
-        #expect(hub.tagged("t").map(\.metadata) == [["n": .integer(1)]])
+        #expect(hub.knownChildren(tagged: "t").map(\.metadata) == [["n": .integer(1)]])
     }
 
     private func backUp() async throws {
@@ -119,7 +119,7 @@ final class BackupTests: Sendable {
             #expect(try await cluster.hub.backup(to: file) == 24)
             try await cluster.crash("b")
             try await expectFilled(cluster.hub)
-            #expect(cluster.hub.statesSetAside().isEmpty)
+            #expect(cluster.hub.forkedStates().isEmpty)
         }
     }
 
@@ -147,7 +147,7 @@ final class BackupTests: Sendable {
             }
             #expect(try await hub.restoreBackup(from: file, options: .init(existing: .overwrite)) == 24)
             try await expectFilled(hub)
-            #expect(hub.statesSetAside().isEmpty)
+            #expect(hub.forkedStates().isEmpty)
         }
     }
 

@@ -46,11 +46,11 @@ enum OutsideServicesGuide {
     }
     // Doc: end
 
-    static func configure(_ hub: inout HubConfiguration, bank: any Bank) {
+    static func configure(_ configuration: inout HubConfiguration, bank: any Bank) {
         // Doc: CallingOutsideServices.md
-        hub.processes += [Invoice.self]
-        hub.activities = [Charge.self]
-        hub.dependencies[(any Bank).self] = bank
+        configuration.processes += [Invoice.self]
+        configuration.activities = [Charge.self]
+        configuration.dependencies[(any Bank).self] = bank
         // Doc: end
     }
 

@@ -21,14 +21,12 @@ enum CallingProcessesGuide {
     }
 
     static func start(in hub: Hub) async throws {
-        // Doc: CallingProcesses.md
         do throws(any Error) {
             let account = try await hub.start(Account.self, id: "grace")
             print(try await account.balance)
         } catch let error as HubError where error.outcome == .notExecuted {
             print("nothing happened: \(error)")
         }
-        // Doc: end
     }
 
     distributed actor Account: HubProcess {

@@ -45,8 +45,10 @@ enum ComingFromElixirGuide {
         try await hub.whenReady()
         hub.resetClusterSize()
         return [
-            hub.members, hub.isLocked, hub.isPartitioned, hub.knownChild("c-1")?.hosts, hub.specification(of: "c-1"),
-            try hub.process("c-1", as: Cart.self), hub.tagged("billing"), hub.knownChildren(with: ["region": "eu"]),
+            hub.members, hub.isRedistributing, hub.isPartitioned, hub.knownChild("c-1")?.hosts,
+            hub.specification(of: "c-1"),
+            try hub.process("c-1", as: Cart.self), hub.knownChildren(tagged: "billing"),
+            hub.knownChildren(with: ["region": "eu"]),
             hub.knownChildren(), hub.knownChildren(on: hub.node.name),
         ]
     }

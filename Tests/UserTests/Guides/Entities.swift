@@ -7,17 +7,13 @@ import TestSupport
 import Testing
 
 enum EntitiesGuide {
-    // Doc: Entities.md
     distributed actor Cart: Entity {
         var state: [String] = []
         distributed func add(_ item: String) -> Int { state.append(item); return state.count }
     }
-    // Doc: end
 
     static func addTea(in hub: Hub) async throws -> Int {
-        // Doc: Entities.md
         let count = try await hub[Cart.self, "ada"].add("tea")
-        // Doc: end
         return count
     }
 

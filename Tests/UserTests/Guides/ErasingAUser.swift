@@ -8,7 +8,6 @@ import Testing
 
 @Suite("Recipe for erasing a user", .live)
 struct ErasingAUserTests {
-    // Doc: ErasingData.md
     distributed actor Customer: Entity {
         var state: String?
 
@@ -23,7 +22,6 @@ struct ErasingAUserTests {
 
         distributed func place(_ item: String, for user: String) { state = State(user: user, item: item) }
     }
-    // Doc: end
 
     // Doc: ErasingData.md
     distributed actor Room: Entity, Publishing {

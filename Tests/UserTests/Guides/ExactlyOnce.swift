@@ -32,7 +32,7 @@ enum ExactlyOnceGuide {
             // Doc: end
         }
 
-        // Doc: ExactlyOnce.md
+        // Doc: Sends.md
         distributed func transfer(_ amount: Int, to other: Account) async throws {
             guard amount <= state else { throw Overdrawn() }
             state -= amount
@@ -68,7 +68,6 @@ enum ExactlyOnceGuide {
         }
 
         // swift-format-ignore
-        // Doc: ExactlyOnce.md
         distributed func reserved(_ answer: SendAnswer<Void>) async throws {
             guard case .value = answer else { return state = .declined }
             try await send(to: account) { try await $0.charge(900) } then: { try await $0.charged($1) }
@@ -83,7 +82,6 @@ enum ExactlyOnceGuide {
             case .givenUp: state = .inDoubt
             }
         }
-        // Doc: end
     }
 }
 

@@ -11,7 +11,7 @@ enum FormingGuide {
 
     #if Postgres
         static func hub(secret: String) throws -> Hub {
-            // Doc: FormingACluster.md
+            // Doc: WithoutTheStarter.md
             let node = Node(name: .automatic, listen: .allInterfaces, discovery: .sharedStore, tls: try .secret(secret))
             let hub = try Hub("shop", on: node) {
                 $0.processes = [Order.self, Shelf.self]

@@ -32,7 +32,6 @@ enum GettingStartedGuide {
         // Doc: end
     }
 
-    // Doc: GettingStarted.md
     protocol Stock: Sendable {
         func take(_ item: String) async -> Bool
     }
@@ -45,19 +44,16 @@ enum GettingStartedGuide {
             try await context.dependency(Stock.self).take(item)
         }
     }
-    // Doc: end
 
     static func hub(on node: Node, _ stock: any Stock) throws -> Hub {
         try Hub("shop", on: node) { hub in
-            // Doc: GettingStarted.md
             hub.processes += [Checkout.self]
             hub.dependencies[Stock.self] = stock
-            // Doc: end
         }
     }
 
     static func program() async throws {
-        // Doc: GettingStarted.md
+        // Doc: WithoutTheStarter.md
         let name = CommandLine.arguments.dropFirst().first ?? "a"
         let ports = ["a": 7951, "b": 7952, "c": 7953]
         let node = Node(

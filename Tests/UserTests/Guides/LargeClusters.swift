@@ -23,7 +23,6 @@ enum LargeClustersGuide {
         return hub
     }
 
-    // Doc: Strategies.md
     struct ByZone: SynchronizationStrategy {
         func recipients(of node: Member, among members: [Member]) -> [NodeName] {
             let near = members.filter { $0.traits.zone == node.traits.zone }
@@ -33,7 +32,6 @@ enum LargeClustersGuide {
             return (near + first).map(\.name)
         }
     }
-    // Doc: end
 }
 
 @Suite("Guide to large clusters", .live)

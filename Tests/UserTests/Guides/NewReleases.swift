@@ -7,13 +7,11 @@ import Testing
 
 enum NewReleasesGuide {
     static func check(_ store: any HubStore) async throws {
-        // Doc: NewReleases.md
         let report = try await Hub.checkRelease("shop") {
             $0.processes = [Customer.self]
             $0.store = store
         }
         print(report)
-        // Doc: end
     }
 
     // Doc: NewReleases.md

@@ -5,7 +5,7 @@ import HubMetrics
 
 enum OperatingAClusterGuide {
     static func count() {
-        // Doc: OperatingACluster.md
+        // Doc: WithoutTheStarter.md
         let metrics = PrometheusMetrics()
         MetricsSystem.bootstrap(metrics)  // before the first Node is made
         print(metrics.text())  // the response body for GET /metrics

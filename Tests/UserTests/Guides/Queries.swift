@@ -67,10 +67,8 @@ enum QueriesGuide {
     }
 
     static func list(with client: GatewayClient) async throws -> [OrderList] {
-        // Doc: Queries.md
         let first = try await client.read(Orders.mine, "list", Position())
         let second = try await client.read(Orders.mine, "list", Position(after: first.next))
-        // Doc: end
         return [first, second]
     }
 }

@@ -22,7 +22,7 @@ enum RegistryAndTagsGuide {
     static func tags(in hub: Hub) async throws {
         // Doc: RegistryAndTags.md
         try await hub.start(Room.self, id: "chess-1", .init(seats: 2), tags: ["chess", "open"])
-        for entry in hub.tagged("open") {
+        for entry in hub.knownChildren(tagged: "open") {
             try await hub.process(entry.id, as: Room.self).announce("closing in ten minutes")
         }
         // Doc: end
@@ -54,7 +54,7 @@ struct RegistryAndTagsTests {
         try await GuideCluster.run(["a", "b"], hub: StartingAndStoppingGuide.hub) { hubs in
             try await RegistryAndTagsGuide.tags(in: hubs[0])
             try await RegistryAndTagsGuide.metadata(in: hubs[0])
-            #expect(Set(hubs[0].tagged("chess").map(\.id)) == ["chess-1", "chess-2"])
+            #expect(Set(hubs[0].knownChildren(tagged: "chess").map(\.id)) == ["chess-1", "chess-2"])
             #expect(hubs[0].knownChild("chess-2")?.metadata["owner"] == "grace")
         }
     }

@@ -10,7 +10,7 @@ import Testing
 
 enum RollingDeploysGuide {
     static func run(_ node: Node, _ server: any Service, _ logger: Logger) async throws {
-        // Doc: RollingDeploys.md
+        // Doc: WithoutTheStarter.md
         var services = ServiceGroupConfiguration(
             services: [node, server], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger)
         services.maximumGracefulShutdownDuration = .seconds(5)

@@ -8,7 +8,6 @@ import Testing
 
 @Suite("Recipe for a canary", .live)
 struct RunningACanaryTests {
-    // Doc: RollingDeploys.md
     distributed actor Wallet: Entity {
         var state: [Int] = []
 
@@ -19,9 +18,7 @@ struct RunningACanaryTests {
         distributed func balance() -> Int { state.reduce(0, +) }
         distributed func close() { state.append(-balance()) }
     }
-    // Doc: end
 
-    // Doc: RollingDeploys.md
     func balance(of wallet: Wallet) async throws -> Int {
         do {
             return try await wallet.balance()
@@ -29,15 +26,12 @@ struct RunningACanaryTests {
             return try await wallet.entries().reduce(0, +)
         }
     }
-    // Doc: end
 
-    // Doc: RollingDeploys.md
     func isDeployed(_ release: Int, in hub: Hub) -> Bool {
         let hosts = hub.members.filter { $0.traits.weight > 0 }
         let oldest = hosts.map { Int($0.traits.labels["version"] ?? "") ?? 0 }.min()
         return (oldest ?? 0) >= release
     }
-    // Doc: end
 
     distributed actor FirstWallet: Entity {
         static var kind: ProcessKind { Wallet.kind }

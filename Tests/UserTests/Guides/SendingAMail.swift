@@ -68,11 +68,9 @@ struct SendingAMailTests {
     private func withShop(_ body: (TestCluster, FakeMailer) async throws -> Void) async throws {
         let mailer = FakeMailer()
         try await withTestCluster(nodes: 1, store: .shared) { hub in
-            // Doc: SendingAMail.md
             hub.processes = [Order.self, Digest.self]
             hub.activities = [Mail.self]
             hub.dependencies[(any Mailer).self] = mailer
-            // Doc: end
         } body: { cluster in
             try await body(cluster, mailer)
         }

@@ -28,13 +28,11 @@ enum SizingAClusterGuide {
     }
 
     static func likeAll(_ keys: [String], in hub: Hub) async throws {
-        // Doc: SizingACluster.md
         try await withCallDeadline(.seconds(120)) {
             try await withThrowingDiscardingTaskGroup { group in
                 for key in keys { group.addTask { _ = try await hub[Article.self, key].like() } }
             }
         }
-        // Doc: end
     }
 }
 

@@ -115,7 +115,7 @@ struct StartingAndStoppingTests {
             // The first node may have started it alone. A restart that meets its move is answered by that move.
             try await eventually {
                 guard let host = hubs[0].knownChild("lobby")?.host else { return false }
-                return hubs.allSatisfy { !$0.isLocked && $0.knownChild("lobby")?.host == host }
+                return hubs.allSatisfy { !$0.isRedistributing && $0.knownChild("lobby")?.host == host }
             }
             try await StartingAndStoppingGuide.call(hubs[0])
             #expect(try await hubs[1].process("lobby", as: Room.self).seats == 99)

@@ -96,11 +96,9 @@ struct TakingAPaymentTests {
     private func pay(with card: String, isCharged: Bool) async throws {
         let bank = FakeBank()
         try await withTestCluster(nodes: 1, store: .shared) { hub in
-            // Doc: TakingAPayment.md
             hub.processes = [Payment.self]
             hub.activities = [Charge.self, FindCharge.self]
             hub.dependencies[(any Bank).self] = bank
-            // Doc: end
         } body: { cluster in
             let payment = cluster.hub[Payment.self, "order-17"]
             for click in ["first", "second"] {

@@ -8,7 +8,7 @@ enum WhenHistoriesForkGuide {
 
     static func review(_ hub: Hub) async throws {
         // Doc: WhenHistoriesFork.md
-        for state in hub.statesSetAside() where state.kind == Cart.kind {
+        for state in hub.forkedStates() where state.kind == Cart.kind {
             let items = try await hub.read(state, as: Cart.self)
             print(state.child, "had", items, "after", state.turns, "calls")
             if items.contains("paid") { try await hub.restore(state) }

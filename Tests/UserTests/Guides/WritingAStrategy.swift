@@ -9,7 +9,6 @@ enum WritingAStrategyGuide {
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     }
 
-    // Doc: Strategies.md
     struct ByName: DistributionStrategy {
         var descending = false
 
@@ -22,7 +21,6 @@ enum WritingAStrategyGuide {
             [.on(.preClusterJoin, id: "by-name") { print("\($0.name) is joining") }]
         }
     }
-    // Doc: end
 
     static func hub(on node: Node) throws -> Hub {
         let hub = try Hub("carts", on: node) {
@@ -32,7 +30,6 @@ enum WritingAStrategyGuide {
         return hub
     }
 
-    // Doc: Strategies.md
     struct NearCustomer: DistributionStrategy {
         var loadMeasurement: LoadMeasurement? { LoadMeasurement(interval: .seconds(5)) }
 
@@ -50,7 +47,6 @@ enum WritingAStrategyGuide {
             RendezvousHashing().owners(of: children, copies: copies, in: view)
         }
     }
-    // Doc: end
 }
 
 @Suite("Guide: Writing a strategy")
