@@ -106,13 +106,18 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
         refused: Set<StoredRecord.Key>, found: [StoredRecord]
     ) {
         var (refused, found) = (Set<StoredRecord.Key>(), [StoredRecord]())
-        for batch in WriteBatches.of(records) {
+        for var batch in WriteBatches.of(records) {
             let isLast = batch.endIndex == records.count
             let keys = isLast ? keys : fences(of: batch, among: keys)
             if let fences = try await keep(batch, under: keys) {
                 refused.formUnion(batch.lazy.filter(\.isWitness).map(\.key))
                 if isLast { found = fences }
                 continue
+            }
+            if batch.contains(where: { !$0.companions.isEmpty }) {
+                refused.formUnion(try await writeWithCompanions(batch.filter(\.goesWithCompanions), under: keys))
+                batch.removeAll(where: \.goesWithCompanions)
+                if batch.isEmpty { continue }
             }
             let isRevised = try await database.mayCommit()
             for row in try await isRevised ? put(batch, reading: keys) : writeUnrevised(batch, reading: keys) {
@@ -124,6 +129,20 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
             }
         }
         return (refused, found)
+    }
+
+    /// The general write refuses single records, so it would leave a state's companions without the state.
+    private func writeWithCompanions(_ records: [StoredRecord], under keys: [StoredRecord.Key]) async throws
+        -> [StoredRecord.Key]
+    {
+        let fences = fences(of: records.filter { $0.key.part == .state }[...], among: keys)
+        if try await keep(records[...], under: fences) != nil { return [] }
+        let fenceOf = Dictionary(fences.map { ($0.child, $0) }) { first, _ in first }
+        let groups = records.map { record in
+            guard record.key.part == .state, let fence = fenceOf[record.key.child] else { return record.group }
+            return record.group + [StoredRecord(key: fence, version: Array(record.version.prefix(16)), value: [])]
+        }
+        return zip(records, try await commit(groups)).filter { !$1 }.map(\.0.key)
     }
 
     package func heedsFences() async throws -> Bool { try await database.heedsFences() }
@@ -151,7 +170,7 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
         let own: [PostgresParameter] = [
             .name(hub), .list(keys.map(\.child.bytes)), .list(fences.map(\.version)), witnesses(in: batch),
         ]
-        let written = parameters(putting: batch.filter { !$0.isWitness })
+        let written = parameters(putting: batch.filter { !$0.isWitness } + batch.flatMap(\.companions))
         return try await database.rows(of: Self.keeping, written + own).first?.first?.isEmpty == false ? fences : nil
     }
 
@@ -195,6 +214,14 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
         let hub = batch.first { $0.key.part == .state }?.key.hub ?? ""
         let home: HubID = batch.allSatisfy { $0.key.part != .state || $0.key.hub == hub } ? hub : ""
         return parameters(writing: batch) + parameters(ofFields: hasFields ? batch : []) + [.name(home)]
+    }
+}
+
+extension StoredRecord {
+    /// A state with companions, or a record that may have to precede one, as a hint does. Marks must follow them.
+    fileprivate var goesWithCompanions: Bool {
+        if key.part == .state { return !companions.isEmpty }
+        return !value.isEmpty && !key.hub.rawValue.hasSuffix(StoreMark.hubSuffix)
     }
 }
 

@@ -117,6 +117,15 @@ public struct StoredRecord: Hashable, Sendable {
     public let value: [UInt8]
     /// Set only for a store that is ``FieldIndexing``.
     package var fields: FieldRow?
+    /// Records that are written if and only if this one is. Set only in a write to a store that is ``Committing``.
+    package var companions: [StoredRecord] = []
+
+    /// This record and its companions, none of which has any.
+    package var group: [StoredRecord] {
+        var own = self
+        own.companions = []
+        return [own] + companions
+    }
 
     /// Whether the hub writes it only to see it refused, so that a store may leave it unwritten.
     package var isWitness: Bool { value == StoreMark.witnessValue && key.hub.rawValue.hasSuffix(StoreMark.hubSuffix) }

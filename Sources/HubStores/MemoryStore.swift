@@ -18,7 +18,7 @@ public final class MemoryStore: HubStore {
                 if let known = records[record.key], record.version.lexicographicallyPrecedes(known.version) {
                     refused.insert(record.key)
                 } else {
-                    records[record.key] = record
+                    for record in record.group { records[record.key] = record }
                 }
             }
             return refused

@@ -41,6 +41,8 @@ package struct StoreWrite: Sendable {
     /// For a deletion that is right only if the store has not gone back since: how often it had by then.
     package var setbacks: UInt16?
     package var fields: FieldRow?
+    /// For a state that is encoded. See ``HistoryTail/unsaved``.
+    package var history: [HistoryRecord] = []
     private var states: [(copy: FoundCopy, givenAt: UInt64)] = []
 
     /// Tells a store that takes nothing from one that fails some records. No node has this name.

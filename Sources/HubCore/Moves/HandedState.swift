@@ -29,6 +29,7 @@ package struct HandedState: Hashable, Sendable {
         var isJournal = false
         var continues: JournalPosition?
         var fields: FieldRow?
+        var history: HistoryTail?
     }
 
     /// At most one element.
@@ -70,6 +71,12 @@ package struct HandedState: Hashable, Sendable {
     package var fields: FieldRow? {
         get { extras.first?.fields }
         set { if newValue != nil || fields != nil { extra.fields = newValue } }
+    }
+
+    /// `nil` unless it is the state of an entity that keeps a history.
+    package var history: HistoryTail? {
+        get { extras.first?.history }
+        set { if newValue != nil || history != nil { extra.history = newValue } }
     }
 
     /// The same content, as another instance's snapshot.

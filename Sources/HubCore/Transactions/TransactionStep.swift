@@ -54,6 +54,7 @@ package struct TransactionRow: Equatable, Sendable {
     package var fields: FieldRow?
     /// The time of the ``WakeHint`` that goes with it.
     package var due: UInt64?
+    package var history: [HistoryRecord] = []
 
     package init(_ child: ChildID, version: [UInt8], value: [UInt8]) {
         self.child = child
@@ -62,7 +63,8 @@ package struct TransactionRow: Equatable, Sendable {
     }
 
     var byteCount: Int {
-        guard let fields else { return value.count }
-        return value.count + fields.layout.count + fields.entries.count + fields.json.count
+        let own = history.reduce(value.count) { $0 + $1.name.rawValue.utf8.count + $1.value.count }
+        guard let fields else { return own }
+        return own + fields.layout.count + fields.entries.count + fields.json.count
     }
 }

@@ -41,5 +41,7 @@ enum WriteBatches {
 }
 
 extension StoredRecord {
-    fileprivate var byteCount: Int { value.count + (fields.map { $0.entries.count + $0.json.count } ?? 0) }
+    fileprivate var byteCount: Int {
+        companions.reduce(value.count) { $0 + $1.value.count } + (fields.map { $0.entries.count + $0.json.count } ?? 0)
+    }
 }

@@ -49,7 +49,13 @@ public final class DirectoryStore: HubStore {
 
     /// Writes the records, and returns the keys of the stale ones once the others are on the disk.
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
-        try await perform([RecordFiles.Change(records)])[0]
+        var changes: [RecordFiles.Change] = []
+        var rest = records[...]
+        while let place = rest.firstIndex(where: { !$0.companions.isEmpty }) {
+            changes += [RecordFiles.Change(Array(rest[..<place])), RecordFiles.Change(group: rest[place].group)]
+            rest = rest[(place + 1)...]
+        }
+        return try await perform(changes + [RecordFiles.Change(Array(rest))]).reduce(into: []) { $0.formUnion($1) }
     }
 
     /// Deletes the records, except those that are stored with a higher version.

@@ -74,6 +74,11 @@ extension HandedState {
             }
             if isJournal { writer.extensionField(Self.journalField, []) }
             if let continues { try writer.extensionField(Self.continuesField) { $0.position(continues) } }
+            guard let history else { return }
+            try writer.extensionField(Self.historyField) { field throws(WireFault) in
+                field.prefixed(history.end)
+                field.historyRecords(history.unsaved)
+            }
         }
     }
 
@@ -85,6 +90,7 @@ extension HandedState {
     private static let timersField: UInt64 = 20
     private static let journalField: UInt64 = 21
     private static let continuesField: UInt64 = 22
+    private static let historyField: UInt64 = 23
 
     init(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
@@ -105,6 +111,9 @@ extension HandedState {
         if var field = try fields.extensionField(Self.timersField) { initialTimers = try field.texts() }
         isJournal = try fields.takesExtensionField(Self.journalField)
         if var field = try fields.extensionField(Self.continuesField) { continues = try field.position() }
+        if var field = try fields.extensionField(Self.historyField) {
+            history = HistoryTail(end: Array(try field.prefixed()), unsaved: try field.historyRecords())
+        }
         try fields.skipExtensionFields()
     }
 }

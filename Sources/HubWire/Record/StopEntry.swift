@@ -22,6 +22,7 @@ extension HandedState {
         }
         stopped.due = 0
         stopped.fields = fields?.withoutEntries
+        stopped.history = history
         return stopped
     }
 }

@@ -55,8 +55,8 @@ extension ByteWriter {
         u8(row.due == nil ? 0 : 1)
         if let due = row.due { varint(due) }
         u8(row.fields == nil ? 0 : 1)
-        guard let fields = row.fields else { return }
-        for bytes in [fields.layout, fields.entries, fields.json] { prefixed(bytes) }
+        if let fields = row.fields { for bytes in [fields.layout, fields.entries, fields.json] { prefixed(bytes) } }
+        if !row.history.isEmpty { historyRecords(row.history) }
     }
 }
 
@@ -78,10 +78,12 @@ extension ByteReader {
         var row = TransactionRow(
             try fields.name(), version: Array(try fields.prefixed(limit: 32)), value: Array(try fields.prefixed()))
         if try fields.u8() != 0 { row.due = try fields.varint() }
-        guard try fields.u8() != 0 else { return row }
-        row.fields = FieldRow(
-            layout: Array(try fields.prefixed()), entries: Array(try fields.prefixed()),
-            json: Array(try fields.prefixed()))
+        if try fields.u8() != 0 {
+            row.fields = FieldRow(
+                layout: Array(try fields.prefixed()), entries: Array(try fields.prefixed()),
+                json: Array(try fields.prefixed()))
+        }
+        if !fields.isAtEnd { row.history = try fields.historyRecords() }
         return row
     }
 }

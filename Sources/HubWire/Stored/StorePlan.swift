@@ -11,7 +11,7 @@ package import HubCore
 /// A shared store may go back, as in a failover. ``WriteMarks`` notice that with the next write, before it is
 /// acknowledged. All that was known of the store is then forgotten, and the batches under way are planned anew.
 package struct StorePlan: Sendable {
-    /// What the store has of a child that has a long journal or a hint.
+    /// What the store has of a child that has a long journal, a hint or a history.
     private struct Stored: Sendable {
         var epoch: Epoch
         var version: [UInt8]
@@ -24,8 +24,10 @@ package struct StorePlan: Sendable {
         var hint: (due: UInt64, time: UInt64)?
         /// A long journal was written whole, and its instance's next save makes pieces of it.
         var isUncut = false
+        /// The serial of the last record of its history that this epoch has written.
+        var history: UInt64 = 0
 
-        var matters: Bool { isUncut || hint != nil || !runs.isEmpty }
+        var matters: Bool { isUncut || hint != nil || !runs.isEmpty || history > 0 }
     }
 
     /// A write whose value is cut from a journal only when its turn comes.
@@ -300,6 +302,7 @@ extension StorePlan {
                 batch.planned.append((child, new))
                 var again = StoreWrite(same.key, version: same.version, value: same.value, ticket: write.ticket)
                 again.fields = same.fields
+                again.history = same.history
                 return again
             }
             unpin(child)
@@ -321,6 +324,9 @@ extension StorePlan {
         } else if copy.state.isJournal {
             head.state = planPieces(of: copy, child, after: old, &new, in: &batch)
         }
+        if let old, old.epoch == new.epoch { new.history = old.history }
+        let history = head.state.takeUnsavedHistory().filter { $0.serial > new.history }
+        new.history = history.last?.serial ?? new.history
         if old != nil || new.matters { batch.planned.append((child, new)) }
         // A directory may keep an outdated state for good. In format 2, that would stop an earlier release from starting
         // the process from a later one. It refuses a record by the state's version anyway.
@@ -329,6 +335,7 @@ extension StorePlan {
             let value = try StoredForm.bytes(of: head, givenAt: time, after: isNewFormat ? new.runs : nil)
             var encoded = StoreWrite(write.key, version: write.version, value: value, ticket: write.ticket)
             encoded.fields = copy.state.fields
+            encoded.history = history
             return encoded
         } catch {
             batch.withheld[write.key] = .failed("\(error)")
@@ -416,10 +423,12 @@ extension StorePlan {
                 self[child]?.position = nil
             }
         }
+        let history = head.state.takeUnsavedHistory()
         let isNewFormat = !runs.isEmpty || (isShared && copy.state.isRecord)
         let value = try StoredForm.bytes(of: head, givenAt: now, after: isNewFormat ? runs : nil)
         var row = TransactionRow(child, version: copy.version, value: value)
         row.fields = copy.state.fields
+        row.history = history
         row.due = StoredForm.hint(for: copy, of: child)?.time
         return row
     }
@@ -430,8 +439,16 @@ extension TransactionRow {
     package func writes(withFence: Bool) -> [StoreWrite] {
         var writes = [StoreWrite(.state(child), version: version, value: value)]
         writes[0].fields = fields
+        writes[0].history = history
         if let due { writes.append(StoredForm.write(WakeHint(child, time: due, version: version))) }
         if withFence { writes.append(StoreWrite(.fence(child), version: Array(version.prefix(16)), value: [])) }
         return writes
+    }
+}
+
+extension HandedState {
+    fileprivate mutating func takeUnsavedHistory() -> [HistoryRecord] {
+        defer { history?.unsaved = [] }
+        return history?.unsaved ?? []
     }
 }

@@ -24,6 +24,9 @@ extension StoredForm {
     package static func pieces(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\tjournal") }
     package static func hints(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\tdue") }
 
+    /// The hub id of the entities' histories, in the part `child`.
+    package static func histories(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\thistory") }
+
     /// The hub id of the nodes' marks, in the part `hub`.
     package static func marks(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + StoreMark.hubSuffix) }
 
@@ -128,8 +131,11 @@ extension StoredForm {
         try StoredHead(value, version: version, at: now)?.copy
     }
 
+    /// For a state that is set aside, backed up or restored. The history goes on without it.
     package static func bytes(of copy: FoundCopy, at now: UInt64) throws(WireFault) -> [UInt8] {
-        try bytes(of: copy, givenAt: time(of: copy, at: now))
+        var copy = copy
+        copy.state.history = nil
+        return try bytes(of: copy, givenAt: time(of: copy, at: now))
     }
 
     private static func time(of copy: FoundCopy, at now: UInt64) -> UInt64 {

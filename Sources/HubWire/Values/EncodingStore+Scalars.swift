@@ -6,8 +6,13 @@ extension EncodingStore {
     @inline(__always)
     func writeValue<T: Encodable>(_ value: T, in frame: Int, place: Int32) throws {
         if try writeLeaf(value) { return }
-        if let sorted, let elements = (value as? any Unordered)?.elements {
-            return try writeSorted(elements, by: sorted)
+        if let sorted {
+            if sorted.isOrdering, T.self is any Orderable.Type, let collection = value as? any Orderable {
+                return try writeScope(InOrder(collection: collection, order: sorted), in: frame, place: place)
+            }
+            if !sorted.isOrdering, let elements = (value as? any Unordered)?.elements {
+                return try writeSorted(elements, by: sorted)
+            }
         }
         try writeScope(value, in: frame, place: place)
     }

@@ -9,11 +9,19 @@ package struct ValueEncoder: Sendable {
     private let userInfo: UserInfo
     private let limits: ValueLimits
     private var isSorting = false
+    private(set) var isOrdering = false
 
     /// An encoder for comparing values: sets and dictionaries come out in one order, and cannot be decoded.
     package var sorting: ValueEncoder {
         var encoder = self
         encoder.isSorting = true
+        return encoder
+    }
+
+    /// Like ``sorting``, but its result can be decoded.
+    package var ordering: ValueEncoder {
+        var encoder = sorting
+        encoder.isOrdering = true
         return encoder
     }
 

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+// A history is a row of *chapters*. Each has one release, one whole state, and entries that are differences. So a
+// chapter can be read or deleted alone. It has three sorts of records, whose names put the newest first:
+//
+// - `c ENTITY START`: a summary for the sweep.
+// - `b RELEASE ENTITY START`: its base, the state before its first entry. These are also the index of releases.
+// - `e ENTITY START TIME`: an entry.
+
+/// Names a chapter, and its records.
+package struct ChapterID: Hashable, Sendable {
+    package let child: ChildID
+    /// Like all times of a history, in nanoseconds since 1970.
+    package let start: UInt64
+
+    package init(_ child: ChildID, start: UInt64) {
+        self.child = child
+        self.start = start
+    }
+
+    package static let summaries = "c"
+    package static func summaries(of child: ChildID) -> String { summaries + name(child) }
+    package static func entries(of child: ChildID) -> String { "e" + name(child) }
+
+    package static func bases(of release: String, kind: ProcessKind) -> String {
+        bases(of: release) + "\(kind.rawValue):".cut(toBytes: 128)
+    }
+
+    package static func isBase(_ record: HistoryRecord) -> Bool { record.name.rawValue.hasPrefix("b") }
+
+    private static func bases(of release: String) -> String { "b" + StoredForm.hex(XXHash64.hash(release)) }
+    private static func name(_ child: ChildID) -> String { StoredForm.short(child.rawValue) + "\t" }
+
+    package var summary: ChildID { ChildID(Self.summaries(of: child) + StoredForm.hex(~start)) }
+    package var entries: String { Self.entries(of: child) + StoredForm.hex(~start) }
+    package func entry(at time: UInt64) -> ChildID { ChildID(entries + StoredForm.hex(~time)) }
+
+    package func base(in release: String) -> ChildID {
+        ChildID(Self.bases(of: release) + Self.name(child) + StoredForm.hex(~start))
+    }
+}
+
+/// A value of a history. Later releases may add to its end.
+package protocol HistoryValue {
+    init(from reader: inout ByteReader) throws(WireFault)
+    func encode(into writer: inout ByteWriter)
+}
+
+extension HistoryValue {
+    package init?(_ bytes: [UInt8]) {
+        let value = try? bytes.withUnsafeBytes { memory in
+            var reader = ByteReader(memory)
+            guard try reader.u8() == 1 else { throw reader.fault(.laterVersion) }
+            return try Self(from: &reader)
+        }
+        guard let value else { return nil }
+        self = value
+    }
+
+    package var bytes: [UInt8] {
+        var writer = ByteWriter(capacity: 160)
+        writer.u8(1)
+        encode(into: &writer)
+        return writer.bytes
+    }
+}
+
+/// An entity's own state, with its sets and dictionaries in order.
+package struct PastState: Equatable, Sendable {
+    package let version: UInt64
+    package let bytes: [UInt8]
+
+    package init(version: UInt64, bytes: [UInt8]) {
+        self.version = version
+        self.bytes = bytes
+    }
+
+    /// Links the entries. 0 stands for an entity that does not exist.
+    package var digest: UInt64 { XXHash64.hash(bytes, seed: version) | 1 }
+}
+
+/// On whose behalf a call is made.
+package struct CallOrigin: Hashable, Sendable {
+    /// One of the raw values of the public `HistoryCall.Origin`.
+    package var sort: String
+    package var name: String
+    package var transaction: UInt64 = 0
+
+    package init(_ sort: String = "code", name: String = "") {
+        self.sort = sort
+        self.name = name.cut(toBytes: Limits.nameBytes)
+    }
+}
+
+package struct PastCall: Equatable, Sendable {
+    package static let stop = "(stop)"
+    package static let migration = "(migration)"
+
+    package let method: String
+    package var origin: CallOrigin
+    package var count = 1
+
+    package init(_ method: String, by origin: CallOrigin = CallOrigin()) {
+        self.method = method
+        self.origin = origin
+    }
+}
+
+package struct PastChange: Equatable, Sendable {
+    package let chapter: UInt64
+    /// Counts from 1 in its chapter.
+    package let number: Int
+    package let time: UInt64
+    package let release: String
+    package var calls: [PastCall]
+    /// See ``PastState/digest``.
+    package let before: UInt64
+    package var after: UInt64
+    var stateVersion: UInt64
+    /// A ``ByteDifference``; empty for a stop.
+    var difference: [UInt8]
+
+    package var isStop: Bool { after == 0 }
+}
+
+extension PastChange: HistoryValue {
+    package init(from reader: inout ByteReader) throws(WireFault) {
+        chapter = try reader.u64()
+        number = try reader.number()
+        time = try reader.u64()
+        release = try reader.text()
+        before = try reader.u64()
+        after = try reader.u64()
+        stateVersion = try reader.varint()
+        difference = Array(try reader.prefixed())
+        calls = []
+        for _ in 0..<(try reader.rowCount()) {
+            var call = PastCall(try reader.text(), by: CallOrigin(try reader.text(), name: try reader.text()))
+            call.origin.transaction = try reader.varint()
+            call.count = try reader.number()
+            calls.append(call)
+        }
+    }
+
+    package func encode(into writer: inout ByteWriter) {
+        writer.u64(chapter)
+        writer.varint(UInt64(number))
+        writer.u64(time)
+        writer.text(release)
+        writer.u64(before)
+        writer.u64(after)
+        writer.varint(stateVersion)
+        writer.prefixed(difference)
+        writer.varint(UInt64(calls.count))
+        for call in calls {
+            writer.text(call.method)
+            writer.text(call.origin.sort)
+            writer.text(call.origin.name)
+            writer.varint(call.origin.transaction)
+            writer.varint(UInt64(call.count))
+        }
+    }
+}
+
+package struct ChapterSummary: Sendable {
+    package let id: ChapterID
+    package let release: String
+    /// The kind's `history` at that time.
+    let keptFor: Duration
+    /// The most that the chapter may take.
+    let byteCount: Int
+}
+
+extension ChapterSummary: HistoryValue {
+    package init(from reader: inout ByteReader) throws(WireFault) {
+        id = ChapterID(ChildID(try reader.text()), start: try reader.u64())
+        release = try reader.text()
+        keptFor = .nanoseconds(Int64(clamping: try reader.varint()))
+        byteCount = try reader.number()
+    }
+
+    package func encode(into writer: inout ByteWriter) {
+        writer.text(id.child.rawValue)
+        writer.u64(id.start)
+        writer.text(release)
+        writer.varint(UInt64(clamping: keptFor.wholeNanoseconds))
+        writer.varint(UInt64(byteCount))
+    }
+}
+
+package struct ChapterBase: Sendable {
+    package let id: ChapterID
+    /// Where the history ended before.
+    package let previous: HistoryEnd
+    let state: PastState
+}
+
+extension ChapterBase: HistoryValue {
+    package init(from reader: inout ByteReader) throws(WireFault) {
+        id = ChapterID(ChildID(try reader.text()), start: try reader.u64())
+        previous = try HistoryEnd(from: &reader)
+        state = PastState(version: try reader.varint(), bytes: Array(try reader.prefixed()))
+    }
+
+    package func encode(into writer: inout ByteWriter) {
+        writer.text(id.child.rawValue)
+        writer.u64(id.start)
+        previous.encode(into: &writer)
+        writer.varint(state.version)
+        writer.prefixed(state.bytes)
+    }
+}
+
+/// See ``HistoryTail/end``.
+package struct HistoryEnd: Equatable, Sendable {
+    /// The time of the last entry; 0 if none is known.
+    package var time: UInt64 = 0
+    package var digest: UInt64 = 0
+    /// The last chapter's release and start.
+    package var release = ""
+    package var chapter: UInt64 = 0
+    var entries = 0
+    /// How many more bytes that chapter takes; 0 if it is closed.
+    var room = 0
+}
+
+extension HistoryEnd: HistoryValue {
+    package init(from reader: inout ByteReader) throws(WireFault) {
+        time = try reader.u64()
+        digest = try reader.u64()
+        release = try reader.text()
+        chapter = try reader.u64()
+        entries = try reader.number()
+        room = try reader.number()
+    }
+
+    package func encode(into writer: inout ByteWriter) {
+        writer.u64(time)
+        writer.u64(digest)
+        writer.text(release)
+        writer.u64(chapter)
+        writer.varint(UInt64(entries))
+        writer.varint(UInt64(room))
+    }
+}

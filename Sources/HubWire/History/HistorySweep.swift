@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// Decides which chapters are too old or too many. It reads all summaries in the order of their names.
+package struct HistorySweep: Sendable {
+    private var child: ChildID?
+    /// Of that entity's newer chapters.
+    private var count = 0
+    private var bytes = 0
+    private var hasCut = false
+
+    package init() {}
+
+    /// Whether to delete a chapter. If so, all older ones of its entity go too.
+    ///
+    /// - Parameter keptFor: the `history` of its kind in the running release, if that has one.
+    package mutating func deletes(_ summary: ChapterSummary, keptFor: Duration?, at wall: WallTime) -> Bool {
+        if summary.id.child != child {
+            self = HistorySweep()
+            child = summary.id.child
+        }
+        count += 1
+        bytes += summary.byteCount
+        let lastEntry = WallTime(clamping: summary.id.start).later(by: summary.keptFor / HistoryLimits.chaptersInTime)
+        let isExpired = lastEntry.later(by: keptFor ?? summary.keptFor) < wall
+        if isExpired || (count > 2 && bytes > HistoryLimits.entityBytes) { hasCut = true }
+        return hasCut
+    }
+
+    /// - Parameter time: how long the last sweep took; `nil` if no kind keeps a history any more.
+    package static func pause(afterWorkingFor time: Duration?) -> Duration {
+        let (rest, bounds) = HistoryLimits.sweep
+        return time.map { min(max($0 * rest, bounds.lowerBound), bounds.upperBound) } ?? bounds.upperBound
+    }
+}

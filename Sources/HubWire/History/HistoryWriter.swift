@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// Decides which records an instance adds to its entity's history.
+///
+/// Any snapshot may be dropped on its way to the store. So each carries all records that are not known to be written.
+package struct HistoryWriter: Sendable {
+    private let child: ChildID
+    private let release: String
+    private let keptFor: Duration
+    private var end = HistoryEnd()
+    /// The state at that end; `nil` if only the entity's code could make it.
+    private var state: PastState?
+    /// Those since that end.
+    private var calls: [PastCall] = []
+    private var unsaved: [HistoryRecord] = []
+    /// The last entry and the state before it, while that entry is unsaved.
+    private var last: (change: PastChange, before: PastState)?
+    /// The last time that was used. It serves as the records' serial.
+    private var clock: UInt64 = 0
+    /// Transactions have written the records up to here. The next save repeats them, as it repeats the state, because
+    /// a node of 1.3 commits a row without them.
+    private var committed: UInt64 = 0
+
+    /// - Parameter fresh: the state of an entity that does not exist.
+    package init(of child: ChildID, release: String, keptFor: Duration, fresh: PastState?) {
+        self.child = child
+        self.release = release
+        self.keptFor = keptFor
+        state = fresh
+    }
+
+    package var tail: HistoryTail { HistoryTail(end: end.bytes, unsaved: unsaved) }
+    package var hasCalls: Bool { !calls.isEmpty }
+
+    /// Goes on from a state that the instance has taken.
+    ///
+    /// - Parameters:
+    ///   - taken: what the running release has made of it.
+    ///   - stored: the state as it was stored, unless that is a journal.
+    ///   - exists: whether any call has ever changed it.
+    package mutating func adopt(_ tail: HistoryTail?, taken: PastState?, stored: PastState?, exists: Bool) {
+        let known = tail.flatMap { HistoryEnd($0.end) }
+        end = known ?? HistoryEnd(digest: exists ? taken?.digest ?? 0 : 0)
+        unsaved = tail?.unsaved ?? []
+        clock = max(clock, end.time, end.chapter, unsaved.last?.serial ?? 0)
+        state = taken
+        calls = []
+        last = nil
+        guard let taken else { return }
+        let differs = taken.digest != end.digest
+        if differs { end.room = 0 }
+        guard let stored, end.digest != 0, stored.version != taken.version || (differs && end.release != release) else {
+            return
+        }
+        state = stored
+        end.room = 0
+        if known == nil { end.digest = stored.digest }
+        calls = [PastCall(PastCall.migration)]
+    }
+
+    /// These calls have returned, and may have changed the state.
+    package mutating func note(_ new: [PastCall]) { Self.add(new, to: &calls) }
+
+    private static func add(_ new: [PastCall], to calls: inout [PastCall]) {
+        for var call in new {
+            if calls.count >= HistoryLimits.namedCalls { call.origin = CallOrigin(call.origin.sort) }
+            if let place = calls.lastIndex(where: { $0.origin == call.origin && $0.method == call.method }) {
+                calls[place].count += call.count
+            } else {
+                calls.append(call)
+            }
+        }
+    }
+
+    /// Adds an entry if the state has changed.
+    package mutating func took(_ new: PastState, at wall: WallTime) {
+        defer { calls = [] }
+        guard let old = state, old != new else { return }
+        if isBehind, let (change, before) = last { return extend(change, from: before, to: new, at: wall) }
+        let difference = ByteDifference.between(old.bytes, new.bytes)
+        makeRoom(for: difference.count, at: wall)
+        append(difference, leadingTo: new, at: wall)
+    }
+
+    /// Prepares the entry of a transaction. A chapter that it begins stays, so that failed attempts do not add up.
+    ///
+    /// - Returns: what goes with the row, and the writer to go on with if that is committed.
+    package mutating func row(_ new: PastState, after own: [PastCall], at wall: WallTime) -> (
+        tail: HistoryTail, committed: HistoryWriter
+    ) {
+        let difference = state.flatMap { $0 == new ? nil : ByteDifference.between($0.bytes, new.bytes) }
+        if let difference { makeRoom(for: difference.count, at: wall) }
+        var next = self
+        next.note(own)
+        if let difference { next.append(difference, leadingTo: new, at: wall) }
+        next.calls = []
+        next.last = nil
+        next.committed = next.clock
+        return (HistoryTail(end: next.end.bytes, unsaved: next.unsaved.filter { $0.serial > committed }), next)
+    }
+
+    /// Adds the entry of a stop, once.
+    package mutating func stopped(by origin: CallOrigin, at wall: WallTime) {
+        guard end.digest != 0, state != nil || age(at: wall) < keptFor else { return }
+        makeRoom(for: 0, at: wall)
+        calls = [PastCall(PastCall.stop, by: origin)]
+        append([], leadingTo: nil, at: wall)
+        calls = []
+        end.room = 0
+    }
+
+    /// The store has the records up to this serial.
+    package mutating func saved(through serial: UInt64) {
+        unsaved.removeAll { $0.serial <= serial }
+        if unsaved.isEmpty { last = nil }
+    }
+
+    private var isBehind: Bool {
+        let waiting = unsaved.lazy.filter { [committed] in $0.serial > committed }
+        return waiting.count >= HistoryLimits.unsaved.records
+            || waiting.reduce(0) { $0 + $1.value.count } >= HistoryLimits.unsaved.bytes
+    }
+
+    private func age(at wall: WallTime) -> Duration { .nanoseconds(max(0, wall) - Int64(clamping: end.chapter)) }
+
+    private mutating func tick(_ wall: WallTime) -> UInt64 {
+        clock = max(clock &+ 1, UInt64(clamping: wall))
+        return clock
+    }
+
+    private mutating func write(_ value: some HistoryValue, as name: ChildID) {
+        unsaved.append(HistoryRecord(name: name, value: value.bytes, serial: clock))
+    }
+
+    /// Begins a chapter unless the last one takes an entry of this size.
+    private mutating func makeRoom(for size: Int, at wall: WallTime) {
+        let fits = size < end.room && end.entries < HistoryLimits.chapter.entries
+        let isCurrent = end.release == release && age(at: wall) < keptFor / HistoryLimits.chaptersInTime
+        guard !fits || !isCurrent, let state else { return }
+        let id = ChapterID(child, start: tick(wall))
+        let room = max(HistoryLimits.chapter.bytes, state.bytes.count, size + 1)
+        let summary = ChapterSummary(id: id, release: release, keptFor: keptFor, byteCount: state.bytes.count + room)
+        write(summary, as: id.summary)
+        write(ChapterBase(id: id, previous: end, state: state), as: id.base(in: release))
+        end = HistoryEnd(time: end.time, digest: end.digest, release: release, chapter: id.start, room: room)
+        last = nil
+    }
+
+    /// - Parameter new: `nil` for a stop.
+    private mutating func append(_ difference: [UInt8], leadingTo new: PastState?, at wall: WallTime) {
+        end.entries += 1
+        end.time = tick(wall)
+        let change = PastChange(
+            chapter: end.chapter, number: end.entries, time: end.time, release: end.release, calls: calls,
+            before: end.digest, after: new?.digest ?? 0, stateVersion: new?.version ?? 0, difference: difference)
+        last = new == nil ? nil : state.map { (change, $0) }
+        write(change, leadingTo: new)
+    }
+
+    /// The store may have the entry by now. It is then replaced, together with the state.
+    private mutating func extend(_ entry: PastChange, from before: PastState, to new: PastState, at wall: WallTime) {
+        var change = entry
+        Self.add(calls, to: &change.calls)
+        change.after = new.digest
+        change.difference = ByteDifference.between(before.bytes, new.bytes)
+        let replaced = unsaved.removeLast()
+        if end.room > 0 { end.room += replaced.value.count + HistoryLimits.entryOverhead }
+        last = (change, before)
+        _ = tick(wall)
+        write(change, leadingTo: new)
+    }
+
+    private mutating func write(_ change: PastChange, leadingTo new: PastState?) {
+        write(change, as: ChapterID(child, start: change.chapter).entry(at: change.time))
+        end.room = max(0, end.room - (unsaved.last?.value.count ?? 0) - HistoryLimits.entryOverhead)
+        end.digest = change.after
+        state = new ?? state
+    }
+}
