@@ -536,8 +536,8 @@ paths:
       description: |
         Needs the full-access token. It also succeeds for a process that has stopped or never existed, and is safe to
         repeat. It waits up to 30 seconds for the process's sends to end, and then gets 504 with those that are open.
-        It gets 409 with the code `olderMembers` while a member runs a release that cannot erase, and with `severalHubs`
-        if the node has several hubs and neither `hub` nor the kind of an entity selects one.
+        It gets 409 with the code `severalHubs` if the node has several hubs and neither `hub` nor the kind of an
+        entity selects one.
       responses:
         "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}

@@ -54,11 +54,7 @@ struct ProcessRoutes: Sendable {
 
     private func erase(_ request: AdminRequest) async throws -> Response {
         _ = try await request.body(NoBody.self)
-        do {
-            try await hubs.hub(erasing: request.id(), in: request.hub()).erase(request.id())
-        } catch let error as HubError where error.code == .refused {
-            throw AdminFault(.conflict, "olderMembers", error.message, outcome: error.outcome)
-        }
+        try await hubs.hub(erasing: request.id(), in: request.hub()).erase(request.id())
         return .json(ChangeAnswer())
     }
 

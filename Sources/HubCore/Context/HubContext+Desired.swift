@@ -22,7 +22,7 @@ extension HubContext {
     /// Whether the store's tombstone is all that other nodes need of an unlisted child's stop.
     private func endsUnlisted(_ id: ChildID, _ slot: Slot) -> Bool {
         guard let kind = registry.kind(of: slot), kind != .standIn || id.isSystem else { return false }
-        return settings.unlisted.contains(kind) && !hasOlderMembers && !settings.declared.contains(id)
+        return settings.unlisted.contains(kind) && !settings.declared.contains(id)
     }
 
     /// Ends a start. Two owners may each have decided it, but both after the request.

@@ -20,7 +20,6 @@ struct HubContext: Equatable, Sendable {
     /// The operations that this node decided as an owner.
     var decided = DecidedChunks()
     var traps = TrapWatch()
-    var older = OlderMembers()
     var restore = RestoreStatus()
 
     // What this node may do.

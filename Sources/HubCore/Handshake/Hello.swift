@@ -65,9 +65,9 @@ package struct Features: OptionSet, Hashable, Sendable {
     package static let systemProcesses = Features(rawValue: 1 << 4)
     /// The node reads several states, or several acknowledgements, from one frame.
     package static let batchedCopies = Features(rawValue: 1 << 5)
-    /// The node saves a stop with the state, and signals wakes to readers. Releases before 1.2 do neither.
+    /// The node saves a stop with the state, and signals wakes to readers.
     package static let savedStops = Features(rawValue: 1 << 6)
-    /// The node runs activities. An earlier release gives them up.
+    /// The node runs activities.
     package static let activities = Features(rawValue: 1 << 7)
     /// The node reads a result from several frames.
     package static let largeResults = Features(rawValue: 1 << 10)
@@ -76,8 +76,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     /// The node's transactions have the same key for the same calls in any order.
     package static let unorderedKeys = Features(rawValue: 1 << 12)
 
-    /// What every release since 1.1 announces. A node that has these features refuses a peer that lacks them.
-    package static let required: Features = [.systemProcesses, .batchedCopies]
+    /// What every release since 1.2 announces. A node that has these features refuses a peer that lacks them.
+    package static let required: Features = [.systemProcesses, .batchedCopies, .savedStops, .activities, .largeResults]
 }
 
 /// What a connection is for.

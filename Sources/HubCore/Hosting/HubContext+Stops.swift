@@ -64,9 +64,7 @@ extension HubContext {
         if isTakenOver(child) { return true }
         // The host saves a stop before it writes the tombstone, so that one comes from another instance.
         let slot = child.slot.slot
-        if case .requested? = registry.stopReason(of: slot), savesStop(of: registry.id(of: slot), slot),
-            !hasOlderMembers
-        {
+        if case .requested? = registry.stopReason(of: slot), savesStop(of: registry.id(of: slot), slot) {
             return true
         }
         return child.isSuspended || isHalted || view?.standing == .unsure || child.epoch.stamp < runBegan

@@ -18,8 +18,6 @@ package enum HubEvent: Equatable, Sendable {
     case drainAsked(deadline: Duration)
     /// Drain the node without leaving, and report by the deadline. The remaining children keep running.
     case emptyAsked(deadline: Duration)
-    /// Whether a peer runs release 1.1. Arrives before the peer's messages.
-    case releaseSeen(NodeName, isOlder: Bool)
     indirect case restoreChanged(RestoreStatus)
     /// Treat the current members as the whole cluster.
     case clusterSizeReset

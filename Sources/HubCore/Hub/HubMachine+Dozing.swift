@@ -45,8 +45,7 @@ extension HubMachine {
             hub.settings.migration is HotSwap || hub.settings.migration is ColdSwap,
             let kind = hub.registry.kind(of: slot), hub.settings.unlisted.contains(kind),
             !hub.registry.hasForeignCopy(slot), !hub.decided.isWatched(slot), hub.ban(of: slot) == nil,
-            !needsListingForOlder(slot, kind), let instance = hosting.instance(place, &hub),
-            hub.stops[instance.child] == nil
+            let instance = hosting.instance(place, &hub), hub.stops[instance.child] == nil
         else { return false }
         hosting.children.change(place) { $0.doze = .asked }
         listing.dozers.unanswered += 1

@@ -16,7 +16,7 @@ extension HubMachine {
     mutating func compareMembers() {
         guard fitness != nil, let view = hub.view else { return }
         var members: [NodeName: Incarnation] = [:]
-        for member in view.members where member.name != hub.node && !hub.older.contains(member.name) {
+        for member in view.members where member.name != hub.node {
             members[member.name] = member.incarnation
         }
         watchFitness { $0.see(members, at: $1) }

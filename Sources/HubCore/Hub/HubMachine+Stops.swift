@@ -9,7 +9,7 @@ extension HubMachine {
         guard hub.isRunning(found), let slot = found.slot else {
             return hub.ownerOrRefuser(of: child, found, kind: hub.settings.sharesStore ? child.entityName?.kind : nil)
         }
-        if hub.savesStop(of: child, slot), let host = host(of: slot), !hub.older.contains(host) { return host }
+        if hub.savesStop(of: child, slot), let host = host(of: slot) { return host }
         return hub.ownerOrRefuser(of: child, found, kind: nil)
     }
 
@@ -99,12 +99,7 @@ extension HubMachine {
         keepsState: Bool = false
     ) {
         let slot = hub.registry.slot(of: child)
-        if !keepsState, hub.savesStop(of: child, slot) {
-            guard let host = slot.flatMap({ host(of: $0) }), hub.older.contains(host) else {
-                return saveStop(of: child, request, place)
-            }
-            guard hub.olderHostOwesNothing(for: child, on: host) else { return }
-        }
+        if !keepsState, hub.savesStop(of: child, slot) { return saveStop(of: child, request, place) }
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
         let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)

@@ -29,8 +29,7 @@ extension HubMachine {
             if isTroubled || hub.shareVerdict(on: slot) == .foreign { return refuteSpeculation(slot) }
         }
         let mayStay =
-            isOwner && !isTroubled && hub.settings.unlisted.contains(kind)
-            && !hub.registry.hasForeignCopy(slot) && !needsListingForOlder(slot, kind)
+            isOwner && !isTroubled && hub.settings.unlisted.contains(kind) && !hub.registry.hasForeignCopy(slot)
             && hub.shares.mayKeep(hub.registry.hash(of: slot)) { !hub.candidates.lacks(kind, $0) }
         if !mayStay { hub.registry.list(slot, at: hub.now, into: &hub.step.actions) }
     }

@@ -139,8 +139,7 @@ extension HubMachine {
         case .share(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
         case .follows(let children): listing.follows.heard(children, from: next.node, &hub)
         case .signals(let signals, let stamp): listing.follows.heard(signals, stamp, from: next.node, &hub)
-        case .record(let message): hub.heardFromOlderHost(message)
-        case .copy, .fitness, .votes, .unknown: break  // they never wait here
+        case .copy, .record, .fitness, .votes, .unknown: break  // they never wait here
         }
         return true
     }

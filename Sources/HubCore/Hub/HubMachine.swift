@@ -154,10 +154,6 @@ package struct HubMachine: Machine, Equatable {
             forgive(child, withKind: true)
             requests.ask(id, .change(ChangeItem(restarting: child)), deadline: deadline, &hub)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
-        case .releaseSeen(let node, let isOlder):
-            guard hub.older.see(node, isOlder: isOlder), isBorn else { break }
-            compareMembers()
-            beginSweep()
         case .restoreChanged(let status): hub.restore = status
         case .instancesStarted(let instances, let recovered):
             for instance in instances { hosting.started(instance, recovered: recovered[instance], &hub) }

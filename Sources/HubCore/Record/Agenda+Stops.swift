@@ -161,7 +161,7 @@ extension Agenda {
             case .send(var send) where known.insert(send.id).inserted:
                 let ended = state.endedSends[EndedSend.Key(send.receiver, send.id.origin)]
                 guard ended.map({ $0.id < send.id }) ?? true else { continue }
-                // Release 1.1 reads a stopped record without a fence, so an attempt may have begun since.
+                // If the stopped record was read without a fence, an attempt may have begun since.
                 if send.isActivity, !send.isUntried { send.failures.count = max(1, send.failures.count) }
                 if exchange(&send.isUntried, with: false) { courier.untried.insert(send.id) }
                 enqueue(send)

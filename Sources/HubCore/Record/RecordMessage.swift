@@ -14,10 +14,6 @@ package enum RecordMessage: Equatable, Sendable {
     case pendingAsked(ChildID, request: UInt64)
     /// The timers and sends of the process, without their arguments; `nil` if it does not run on the sender.
     case pending(request: UInt64, PendingWork?)
-    /// The sender is about to stop these children, within this time. Answered by `owing`.
-    case stopComing([ChildID], request: UInt64, stop: UInt64, within: Duration)
-    /// That stop has taken effect, or never will.
-    case stopOver(UInt64)
     /// Asks for a send to be given up. Answered by `owing`.
     case giveUp(ChildID, send: String, request: UInt64)
     /// The children that are not done with it yet, and those that do not run on the sender.

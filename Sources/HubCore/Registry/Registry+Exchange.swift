@@ -15,7 +15,7 @@ extension Registry {
         var summary = Summary(
             round: round, horizon: horizon, isReady: isReady, passesOn: settings.passesOn, digest: digest,
             slices: sliceSummaries)
-        // Nodes of 1.1 and 1.2 take a peer without these two for one of 1.0.
+        // Nodes of 1.2 take a peer without these two for one of 1.0.
         summary.answersSearches = true
         summary.takesSpeculativeStarts = true
         summary.hasShare = settings.hasShare

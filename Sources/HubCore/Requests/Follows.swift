@@ -73,9 +73,7 @@ struct Follows: Equatable, Sendable {
             if own.host != host { hub.step.tell(.signalled(child, .host(own.host))) }
             let owners = Set(
                 hub.shares.holders(of: hash) + [share.owner(ofHash: hash), own.host?.node].compactMap(\.self))
-            own.awaited = owners.filter {
-                !hub.older.contains($0) && (isInDoubt || own.awaited.contains($0))
-            }
+            own.awaited = owners.filter { isInDoubt || own.awaited.contains($0) }
             if !own.awaited.isEmpty { Self.schedule(&retryAt, after: Limits.followsRetry, &hub) }
             followed[child] = own
             for owner in owners { messages[owner, default: []].append(child) }
@@ -116,7 +114,7 @@ struct Follows: Equatable, Sendable {
                 hub.registry.slot(of: child).flatMap { hub.signal(of: $0) } ?? WakeSignal(child, .asleep, .zero)
             followers[child, default: Followers(last: signal)].nodes[node] = period
             if followers[child]?.last != signal { followers[child]?.last = nil }
-            if hub.older.contains(node) { _ = hub.list(child) } else { signals.append(signal) }
+            signals.append(signal)
         }
         send(signals, to: node, &hub)
         schedule(&hub)
@@ -127,7 +125,7 @@ struct Follows: Equatable, Sendable {
         let child = hub.registry.id(of: slot)
         guard let known = followers[child], let signal = hub.signal(of: slot), signal != known.last else { return }
         followers[child]?.last = signal
-        for node in nodes(following: child) where !hub.older.contains(node) { send([signal], to: node, &hub) }
+        for node in nodes(following: child) { send([signal], to: node, &hub) }
     }
 
     private mutating func send(_ signals: [WakeSignal], to node: NodeName, _ hub: inout HubContext) {

@@ -176,8 +176,8 @@ extension HostedHub {
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
         case .lists(let message): changeLists { [now] in $0.received(message, from: peer, at: now) }
-        case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck, .stopComing, .stopOver,
-            .owing, .signals, .cancelAttempt:
+        case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck, .owing, .signals,
+            .cancelAttempt:
             complain(.wire, "a question that no simulated node asks")
         }
     }

@@ -27,7 +27,6 @@ extension HubEvent: Described {
         case .moveAsked(let id, let child, let node, let deadline):
             (.moveAsked, "asked \(id.number): move \(child) to \(node)\(hashed: deadline)")
         case .clusterSizeReset: (.clusterSizeReset, "nobody is missing")
-        case .releaseSeen(let node, _): (.stopAsked, "the release of \(node)")
         case .restoreChanged: (.stopAsked, "a restore")
         case .stopEnded(let instance, _, let isFinished):
             (.stopAsked, "stop \(isFinished ? "finished" : "unfinished"): \(instance)")

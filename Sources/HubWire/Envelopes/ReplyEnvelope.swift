@@ -32,7 +32,7 @@ extension ReplyEnvelope: Envelope {
 }
 
 extension ByteWriter {
-    /// Appends the frames of a reply. Only a peer with ``Features/largeResults`` reads more than one.
+    /// Appends the frames of a reply. A large result takes several.
     package mutating func reply(_ result: [UInt8], _ envelope: ReplyEnvelope, stream: UInt64) throws(WireFault) {
         guard result.count > Limits.framedResultBytes else {
             return try frame(.reply, stream: stream, envelope, payload: result)

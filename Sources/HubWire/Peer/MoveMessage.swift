@@ -13,7 +13,6 @@ extension MoveMessage {
             case .accepted(let child, let epoch, let isMade):
                 try writer.move(1, child, epoch)
                 if isMade { writer.extensionField(Self.hiddenField, []) }
-                writer.extensionField(Self.recordsField, [])
             case .declined(let child, let epoch): try writer.move(2, child, epoch)
             case .state(let child, let epoch, let state):
                 try writer.move(3, child, epoch)
@@ -43,8 +42,7 @@ extension MoveMessage {
 
     /// Marks a move whose new instance is created in advance.
     private static let hiddenField: UInt64 = 16
-    /// Without this field, nodes of 1.1 hand no record to the sender.
-    private static let recordsField: UInt64 = 17
+    /// Field 17 is taken: nodes of 1.2 and 1.3 send it with an acceptance.
     private static let ownsStateField: UInt64 = 18
 }
 

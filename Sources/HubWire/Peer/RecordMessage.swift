@@ -32,12 +32,6 @@ extension RecordMessage {
                 try writer.rowCount(work.changes.count)
                 for change in work.changes { try writer.change(change) }
                 if work.activities > 0 { try writer.extensionField(1) { $0.varint(UInt64(work.activities)) } }
-            case .stopComing(let children, let request, let stop, let time):
-                try writer.head(13, request)
-                try writer.list(children)
-                writer.u64(stop)
-                writer.time(time.wholeNanoseconds)
-            case .stopOver(let stop): try writer.head(18, stop)
             case .cancelAttempt(let stamp):
                 try writer.head(20, 0)
                 writer.stamp(stamp)
@@ -69,7 +63,8 @@ extension RecordMessage {
     init?(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         let tag = try fields.u8()
-        guard tag <= 8 || (13...21).contains(tag) else { return nil }
+        // Earlier releases have used the tags in between, so no new message may.
+        guard tag <= 8 || (14...17).contains(tag) || (19...21).contains(tag) else { return nil }
         let number = try fields.varint()
         switch tag {
         case 0:
@@ -87,9 +82,6 @@ extension RecordMessage {
         case 5: self = .journal(request: number, try HandedState(from: &fields))
         case 6: self = .pendingAsked(try fields.name(), request: number)
         case 7: self = .pending(request: number, nil)
-        case 13:
-            self = try .stopComing(
-                fields.list(), request: number, stop: fields.u64(), within: .nanoseconds(fields.time()))
         case 14: self = .giveUp(try fields.name(), send: try fields.text(), request: number)
         case 15: self = .owing(request: number, try fields.list(), absent: try fields.list())
         case 16: self = .stuckAsked(request: number, .nanoseconds(try fields.time()))
@@ -101,7 +93,6 @@ extension RecordMessage {
                 times.append(.nanoseconds(try fields.time()))
             }
             self = .stuck(request: number, sends, times: times)
-        case 18: self = .stopOver(number)
         case 20: self = .cancelAttempt(try fields.stamp())
         case 21:
             guard let message = try ListMessage(tag: number, from: &fields) else { return nil }

@@ -85,7 +85,7 @@ extension Hub {
         try await askBox("discard(_:)", id, as: Bool.self) ?? false
     }
 
-    /// `nil` if they cannot be counted at a glance, as during a partition or while a node of 1.1 keeps them.
+    /// `nil` if they cannot be counted at a glance, as during a partition.
     package func countDeadLetters() async -> Int? {
         do { return try await askBox("count()", as: Int.self, within: ObservationLimits.patience / 2) ?? 0 } catch {
             return nil

@@ -11,14 +11,13 @@ extension Hub {
     /// - Parameters:
     ///   - id: the process to erase.
     ///   - deadline: for the whole operation.
-    /// - Throws: ``HubError``: ``HubError/Code/refused`` while a member runs a release that cannot erase,
-    ///   ``HubError/Code/deadlock`` if the process itself waits for this call, ``HubError/Code/deadlineExceeded`` with
-    ///   the open sends and activities, ``HubError/Code/notStored``, and what a stop throws. Unless the outcome is
-    ///   ``Outcome/notExecuted``, the process may be stopped and some of its data left. Repeating the call is safe.
+    /// - Throws: ``HubError``: ``HubError/Code/deadlock`` if the process itself waits for this call,
+    ///   ``HubError/Code/deadlineExceeded`` with the open sends and activities, ``HubError/Code/notStored``, and what a
+    ///   stop throws. Unless the outcome is ``Outcome/notExecuted``, the process may be stopped and some of its data
+    ///   left. Repeating the call is safe.
     public func erase(_ id: ChildID, deadline: Duration = .seconds(30)) async throws(HubError) {
         try TransactionScope.refuseStop()
         let end = Clock.elapsed().advanced(by: deadline)
-        // Before that, this node does not know the members' releases.
         guard let ready = await runtime.calls.deadlines.within(deadline, { try await self.runtime.whenInformed() })
         else { throw HubError(.deadlineExceeded, "hub \(self.id) is not ready", outcome: .notExecuted) }
         if case .failure(let error as HubError) = ready { throw error }
@@ -64,11 +63,6 @@ extension Hub {
         guard runtime.calls.server.occupied(among: [child], of: id).isEmpty else {
             let why = "\(child) cannot be erased by its own code or by a call that it waits for"
             throw HubError(.deadlock, why, outcome: .notExecuted)
-        }
-        let older = runtime.handler.records.members(without: .savedStops).map(\.rawValue).sorted()
-        guard older.isEmpty else {
-            let why = "\(child) cannot be erased until these members are upgraded: \(older.joined(separator: ", "))"
-            throw HubError(.refused, why, outcome: .notExecuted)
         }
     }
 

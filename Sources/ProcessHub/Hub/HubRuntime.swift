@@ -234,7 +234,6 @@ extension HubRuntime {
             // The first view can make the hub ready, and a ready hub has members.
             state.withLock { $0.view = own }
         }
-        for member in own.members { noteRelease(of: member.name, onlyIfOlder: true) }
         membersWillChange(to: own.members)
         handler.see(own)
         durability.post(.viewChanged(own))  // Before the view can start any instance.
@@ -326,7 +325,6 @@ extension HubRuntime {
 
     func linkUp(_ peer: NodeName, _ incarnation: Incarnation) {
         showRestoreStatus(to: [peer])
-        noteRelease(of: peer)
         driver.post(.linkUp(peer, incarnation))
         durability.post(.linkUp(peer))
         handler.records.linked(peer)
@@ -375,12 +373,9 @@ extension HubRuntime {
             heard(inquiry: bytes, number, from: peer)
             return (true, false)
         case .copy(let message): return (true, durability.add(message, from: peer))
-        case .record(.stopComing(let children, let request, _, _)):
-            answerAnnouncedStop(of: children, request, from: peer)
-            return (true, false)
         case .record(let message):
             handler.records.received(message, from: peer)
-            guard case .owing = message else { return (true, false) }
+            return (true, false)
         case .move(.state(let child, let epoch, let state)) where state.continues != nil:
             let whole = handler.records.whole(state, of: child, under: epoch)
             message = .move(whole.map { .state(child, epoch, $0) } ?? .declined(child, epoch))

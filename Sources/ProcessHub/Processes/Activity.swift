@@ -106,8 +106,8 @@ extension HubProcess {
     /// An activity that fails for good becomes a ``DeadLetter``. See <doc:Activities>.
     ///
     /// - Returns: the activity's ``ActivityContext/key``.
-    /// - Throws: ``HubError``: ``HubError/Code/invalidConfiguration`` if the hub does not list the activity's type or a
-    ///   member runs a release before 1.2, or an error of ``send(to:_:)``. Nothing runs then.
+    /// - Throws: ``HubError``: ``HubError/Code/invalidConfiguration`` if the hub does not list the activity's type, or
+    ///   an error of ``send(to:_:)``. Nothing runs then.
     @discardableResult
     public func perform(_ activity: some Activity) async throws -> String { try keep(activity, then: nil) }
 

@@ -22,9 +22,6 @@ extension Records {
             let why = "the hub has no activity \(type): add it to `activities` in the configuration"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
-        guard let member = members(without: .activities).first else { return }
-        let why = "the member \(member) runs a release before 1.2, which would give the activity \(name) up"
-        throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
     }
 
     func perform(activitiesOf work: ProcessRecord.Work, for record: ProcessRecord) {

@@ -15,6 +15,13 @@ extension Records {
         return .queued
     }
 
+    /// The members whose releases lack a feature.
+    func members(without feature: Features) -> [NodeName] {
+        let switchboard = calls.switchboard
+        return callbacks?.members().filter { switchboard?.connection(to: $0)?.features.contains(feature) == false }
+            ?? []
+    }
+
     func received(_ message: RecordMessage, from peer: NodeName) {
         switch message {
         case .follow(let child, let follow): followed(child, follow, by: peer)
@@ -28,7 +35,6 @@ extension Records {
                 self.send(.journal(request: request, self.journal(of: child, position, for: peer)), to: peer)
             }
         case .pendingAsked(let child, let request): send(.pending(request: request, pending(of: child)), to: peer)
-        case .stopComing, .stopOver: break  // See `HubRuntime+OlderStops.swift`.
         case .giveUp(let child, let id, let request):
             let isOwed = instance(of: child).map { $0.info.record?.change { $0.agenda.giveUp(send: id) } ?? false }
             send(

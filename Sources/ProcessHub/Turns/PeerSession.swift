@@ -99,10 +99,6 @@ final class PeerSession: Sendable {
 
     /// Why a result that needs several frames cannot be sent now.
     func refusal(ofResult bytes: Int, to place: String) -> HubError? {
-        guard connection.features.contains(.largeResults) else {
-            let why = "the result has \(bytes) bytes, and \(connection.peer) runs a release that reads"
-            return HubError(.tooLarge, "\(place): \(why) \(Limits.framedResultBytes)", outcome: .executed)
-        }
         guard connection.queuedBytes > Limits.largeResultQueueBytes else { return nil }
         // An unknown outcome has a read repeated.
         let why = "\(place): too many large results are on their way to \(connection.peer)"

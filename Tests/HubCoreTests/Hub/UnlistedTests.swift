@@ -87,18 +87,6 @@ struct UnlistedTests {
         #expect(cluster["a"].rows[id] == nil)
     }
 
-    @Test("it is listed for a reader on an older node, and so is its stop")
-    func olderReader() throws {
-        let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
-        cluster.post(.releaseSeen("a", isOlder: true), to: "b")
-        cluster.post(.followed(id, true), to: "a")
-        cluster.run(.seconds(1))
-        wake(id, from: "b", in: cluster)
-        #expect(cluster.run { cluster.runsOnceEverywhere([id]) })
-        cluster.post(.instanceEnded(try #require(cluster["b"].instances.keys.first), .normal), to: "b")
-        #expect(cluster.run { cluster["a"].erased[id] != nil })
-    }
-
     @Test("its own stop takes no message, and leaves nothing on other nodes")
     func ownStop() throws {
         let (cluster, id) = (cluster(["a", "b", "c"]), id(["b", "a", "c"]))
