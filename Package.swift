@@ -357,7 +357,7 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            exclude: ["cases.json", "cases.mjs", "Written-611ed88a"], swiftSettings: settings),
+            exclude: ["cases.json", "cases.mjs", "OutboxFormat1"], swiftSettings: settings),
         .testTarget(
             name: "HubMetricsTests",
             dependencies: [
@@ -394,9 +394,7 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            exclude: [
-                "Formats/Written-3a0ba655", "Formats/Written-611ed88a", "Formats/Written-1.2.0",
-                "Formats/Written-1.3.0", "Records/Format2",
-            ], packageAccess: false),
+            exclude: ["Formats/Format2", "Formats/Format3", "Formats/Format4", "Formats/Format5", "Records/Format2"],
+            packageAccess: false),
     ]
 )

@@ -53,7 +53,7 @@ final class OutboxTests: Sendable {
 
     @Test("an outbox of 1.1 keeps its unread result and its queued command")
     func format3() async throws {
-        let kept = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Written-611ed88a")
+        let kept = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "OutboxFormat1")
         try FileManager.default.copyItem(at: kept, to: folder)
         try await Site.run { site in
             let all = try await results(2, with: site.client())

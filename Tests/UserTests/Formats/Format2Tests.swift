@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Format 2", .live)
 struct Format2Tests {
-    private let kept = KeptStores("Written-3a0ba655")
+    private let kept = KeptStores("Format2")
 
     @Test("a released directory keeps its timers, keys, sends, events and journals")
     func directory() async throws { try await kept.directory { try await check($0, $1, firstEvent: "5ej8rkob-1") } }

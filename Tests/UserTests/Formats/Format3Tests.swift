@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Format 3", .live)
 struct Format3Tests {
-    private let kept = KeptStores("Written-611ed88a")
+    private let kept = KeptStores("Format3")
 
     @Test("a directory of 1.1 keeps its entities, keys, heirs and dead letters")
     func directory() async throws { try await kept.directory(Self.check) }

@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Format 4", .live)
 struct Format4Tests {
-    private let kept = KeptStores("Written-1.2.0")
+    private let kept = KeptStores("Format4")
 
     @Test("a directory of 1.2 also keeps its activities, calendars, fields and erasures")
     func directory() async throws { try await kept.directory(Self.check) }

@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Format 5", .live)
 struct Format5Tests {
-    private let kept = KeptStores("Written-1.3.0")
+    private let kept = KeptStores("Format5")
 
     @Test("a directory of 1.3 also keeps its transactions, indexes and timers for a month's end")
     func directory() async throws { try await kept.directory(check) }
