@@ -34,8 +34,8 @@ package enum CopyMessage: Equatable, Sendable {
     // MARK: Forks
 
     /// A state that the child's host may not know of.
-    case stray(ChildID, FoundCopy)
-    /// The reply to `stray` once the host's state covers it.
+    case possibleFork(ChildID, FoundCopy)
+    /// The reply to `possibleFork` once the host's state covers it.
     case covered(ChildID, Lineage.Point)
     /// The ids of states that were set aside, and of those that were discarded since.
     case asideList([String], discarded: [String])

@@ -17,18 +17,19 @@ package struct CopyVault: Sendable {
 
     private var all: [ChildID: Kept] = [:]
     /// States that may fork from the one that goes on. Each stays until a host says that it covers it.
-    private var strays: [ChildID: [FoundCopy]] = [:]
+    private var possibleForks: [ChildID: [FoundCopy]] = [:]
     /// The latest stops for which this node has written no tombstone to a store.
     private var stops: [ChildID: Stamp] = [:]
     private var stopOrder = PiecedQueue<ChildID>()
 
     package init() {}
 
-    package var isEmpty: Bool { all.isEmpty && strays.isEmpty }
+    package var isEmpty: Bool { all.isEmpty && possibleForks.isEmpty }
     package var count: Int { all.count }
     package subscript(child: ChildID) -> Kept? { all[child] }
 
-    /// Keeps a state, unless a newer one is here. The one that it replaces stays as a stray if it is not covered.
+    /// Keeps a state, unless a newer one is here. The replaced state stays as a possible fork, unless the new one
+    /// covers it.
     ///
     /// - Returns: whether it is kept, or was before.
     package mutating func keep(_ copy: FoundCopy, of child: ChildID, from host: NodeName, at now: Instant) -> Bool {
@@ -40,7 +41,7 @@ package struct CopyVault: Sendable {
                 if isSame { (all.values[place].heard, all.values[place].isOrphan) = (now, false) }
                 return isSame
             }
-            if known.epoch != copy.epoch, known.hasState, !copy.covers(known) { addStray(known, of: child) }
+            if known.epoch != copy.epoch, known.hasState, !copy.covers(known) { addPossibleFork(known, of: child) }
             all.values[place] = new
         } else {
             all[child] = new
@@ -51,7 +52,7 @@ package struct CopyVault: Sendable {
     /// Keeps the last state of an instance that ended on this node.
     mutating func keepOwn(_ copy: FoundCopy, of child: ChildID, on node: NodeName, at now: Instant) {
         if !keep(copy, of: child, from: node, at: now), all[child]?.copy.covers(copy) != true {
-            addStray(copy, of: child)
+            addPossibleFork(copy, of: child)
         }
     }
 
@@ -92,7 +93,7 @@ package struct CopyVault: Sendable {
 
     /// All that a fence must see, with current ages.
     package func states(of child: ChildID, at now: Instant) -> [FoundCopy] {
-        var states = strays(of: child)
+        var states = possibleForks(of: child)
         if var kept = all[child] {
             kept.copy.age += kept.since.duration(to: now)
             states.append(kept.copy)
@@ -115,7 +116,9 @@ package struct CopyVault: Sendable {
 
     mutating func dropAll(of child: ChildID, coveredBy copy: FoundCopy) {
         if let kept = all[child], copy.covers(kept.copy) || !kept.copy.hasState { all[child] = nil }
-        if !strays.isEmpty, let known = strays[child] { set(known.filter { !copy.covers($0) }, of: child) }
+        if !possibleForks.isEmpty, let known = possibleForks[child] {
+            set(known.filter { !copy.covers($0) }, of: child)
+        }
     }
 
     /// The children without an update for `time`, sorted. Resets their timers.
@@ -131,34 +134,35 @@ package struct CopyVault: Sendable {
     }
 }
 
-// MARK: - Strays
+// MARK: - Possible forks
 
 extension CopyVault {
-    func strays(of child: ChildID) -> [FoundCopy] { strays.isEmpty ? [] : strays[child] ?? [] }
-    var childrenWithStrays: [ChildID] { strays.keys.sorted() }
+    func possibleForks(of child: ChildID) -> [FoundCopy] { possibleForks.isEmpty ? [] : possibleForks[child] ?? [] }
+    var childrenWithPossibleForks: [ChildID] { possibleForks.keys.sorted() }
 
-    mutating func addStray(_ copy: FoundCopy, of child: ChildID) {
-        let known = strays(of: child)
+    mutating func addPossibleFork(_ copy: FoundCopy, of child: ChildID) {
+        let known = possibleForks(of: child)
         guard !known.contains(where: { $0.point == copy.point }) else { return }
         set(Array((known.filter { !copy.covers($0) } + [copy]).suffix(Limits.waitingRivals)), of: child)
     }
 
     /// The last state of this node's own instance may be the only one with some updates.
-    mutating func noteStray(of child: ChildID, on node: NodeName) {
-        guard let kept = all[child], kept.host == node, !strays(of: child).contains(where: { $0.covers(kept.copy) })
+    mutating func notePossibleFork(of child: ChildID, on node: NodeName) {
+        guard let kept = all[child], kept.host == node,
+            !possibleForks(of: child).contains(where: { $0.covers(kept.copy) })
         else {
             return
         }
-        addStray(kept.copy, of: child)
+        addPossibleFork(kept.copy, of: child)
     }
 
-    mutating func dropStray(of child: ChildID, at point: Lineage.Point) {
-        set(strays(of: child).filter { $0.point != point }, of: child)
+    mutating func dropPossibleFork(of child: ChildID, at point: Lineage.Point) {
+        set(possibleForks(of: child).filter { $0.point != point }, of: child)
     }
 
-    mutating func dropStrays(of child: ChildID) { if !strays.isEmpty { strays[child] = nil } }
+    mutating func dropPossibleForks(of child: ChildID) { if !possibleForks.isEmpty { possibleForks[child] = nil } }
 
     private mutating func set(_ states: [FoundCopy], of child: ChildID) {
-        strays[child] = states.isEmpty ? nil : states
+        possibleForks[child] = states.isEmpty ? nil : states
     }
 }

@@ -226,7 +226,7 @@ extension DurabilityMachine {
             answersFromStore: policy.isSynchronous && settings.store == .shared)
         if case .lookup(let ticket, let orTombstone) = fence.purpose {
             close(number)
-            if choice.winner == nil { vault.dropStrays(of: child.id) }
+            if choice.winner == nil { vault.dropPossibleForks(of: child.id) }
             return effects.append(.recovered(ticket, .found(choice.winner ?? (orTombstone ? choice.stop : nil))))
         }
         let isOwn = choice.losers.isEmpty && fence.chosen == nil && choice.winner?.point == fence.own?.point

@@ -87,7 +87,7 @@ extension DurabilityMachine {
         guard stop.kind.map({ settings.kinds[$0]?.hasState ?? true }) ?? (hasSleepers || settings.store == .none) else {
             return
         }
-        vault.dropStrays(of: stop.child)
+        vault.dropPossibleForks(of: stop.child)
         endLingering(of: stop.child)
         // One node is enough for a shared store, unless a call on this node could wake the child before that write.
         let isOwn = stop.writer == view?[node]?.incarnation
@@ -128,7 +128,7 @@ extension DurabilityMachine {
                 continue
             }
             if hasSleepers { revise(row.child, metadata: metadata, tags: tags) }
-            if row.host != nil { offerStrays(of: row.child) }
+            if row.host != nil { offerPossibleForks(of: row.child) }
             guard let kept else { continue }
             updateStandby(of: row.child)
             if let host = row.host, host.node != node, host.epoch > kept.epoch {
@@ -142,7 +142,7 @@ extension DurabilityMachine {
     /// The child was stopped or fell asleep.
     private mutating func unlisted(_ child: ChildID) {
         vault.drop(child)
-        if settings.store == .none { vault.dropStrays(of: child) }
+        if settings.store == .none { vault.dropPossibleForks(of: child) }
         endStandby(of: child, isStopped: true)
         forgetPromiseLater(child)
     }
@@ -186,9 +186,9 @@ extension DurabilityMachine {
             if let host = listing(child)?.route?.node { held[host, default: []].append(child) }
         }
         for (host, children) in held.sorted(by: { $0.key < $1.key }) { sendAll(children, to: host) { .holds($0) } }
-        for child in vault.childrenWithStrays {
+        for child in vault.childrenWithPossibleForks {
             // Only a fence resolves a fork, and only a running child has one.
-            if listing(child) == nil { effects.append(.wake(child)) } else { offerStrays(of: child) }
+            if listing(child) == nil { effects.append(.wake(child)) } else { offerPossibleForks(of: child) }
         }
     }
 }

@@ -194,8 +194,9 @@ package struct DurabilityMachine: Machine {
                     if !flow.journals.isEmpty { flow.journals[peer] = JournalPosition.none }
                 }
             }
-        case .stray(let child, let copy): change(current[child]) { $0.judge(stray: copy, from: peer, &$1) }
-        case .covered(let child, let point): vault.dropStray(of: child, at: point)
+        case .possibleFork(let child, let copy):
+            change(current[child]) { $0.judge(possibleFork: copy, from: peer, &$1) }
+        case .covered(let child, let point): vault.dropPossibleFork(of: child, at: point)
         case .asideList(let ids, let discarded): heard(asides: ids, discarded: discarded, from: peer)
         case .asideWanted(let ids): for id in ids { sendAside(id, to: peer) }
         case .aside(let copy): keepAside(copy, for: .none)

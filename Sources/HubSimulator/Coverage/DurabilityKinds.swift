@@ -7,7 +7,8 @@ package import HubCore
 
 extension CopyMessage {
     package enum Kind: UInt8, CaseIterable, Sendable {
-        case keeps, state, held, heldInMemory, refused, dropped, holds, fence, answers, candidate, lacks, stray, covered
+        case keeps, state, held, heldInMemory, refused, dropped, holds, fence, answers, candidate, lacks, possibleFork,
+            covered
         case asideList, asideWanted, aside, hasSleepers, offer, states, missing, unchanged, wrote
     }
 
@@ -25,7 +26,7 @@ extension CopyMessage {
         case .answers: .answers
         case .candidate: .candidate
         case .lacks: .lacks
-        case .stray: .stray
+        case .possibleFork: .possibleFork
         case .covered: .covered
         case .asideList: .asideList
         case .asideWanted: .asideWanted

@@ -36,7 +36,8 @@ extension CopyMessage {
             case .store(let message):
                 writer.u8(8)
                 try message.encode(into: &writer)
-            case .refused, .fence, .answers, .candidate, .stray, .covered, .asideList, .asideWanted, .aside, .restore,
+            case .refused, .fence, .answers, .candidate, .possibleFork, .covered, .asideList, .asideWanted, .aside,
+                .restore,
                 .restored, .unchanged, .wrote:
                 try encodeFencing(into: &writer)
             }
@@ -62,7 +63,7 @@ extension CopyMessage {
             writer.u8(12)
             for number in [candidate.number, candidate.serial, UInt64(candidate.index)] { writer.varint(number) }
             try writer.copy(copy)
-        case .stray(let child, let copy):
+        case .possibleFork(let child, let copy):
             try writer.child(child, 13)
             try writer.copy(copy)
         case .covered(let child, let point):
@@ -136,7 +137,7 @@ extension CopyMessage {
             let candidate = FenceCandidate(
                 number: try fields.varint(), serial: try fields.varint(), index: Int(clamping: try fields.varint()))
             self = .candidate(candidate, try fields.copy())
-        case 13: self = .stray(try fields.name(), try fields.copy())
+        case 13: self = .possibleFork(try fields.name(), try fields.copy())
         case 14: self = .covered(try fields.name(), try fields.point())
         case 15: self = .asideList(try fields.texts(), discarded: try fields.texts())
         case 16: self = .asideWanted(try fields.texts())

@@ -40,7 +40,7 @@ import Testing
             [.promised, .unsure, .refused(epoch(6)), .failed].map { FenceAnswer(number: 300, $0, states: 1) }, serial: 2
         ),
         .candidate(FenceCandidate(number: 300, serial: 2, index: 1), copy(hasLine: true)),
-        .stray("c", copy(hasLine: true)), .covered("c", point), .asideList(["5.9.6"], discarded: ["x"]),
+        .possibleFork("c", copy(hasLine: true)), .covered("c", point), .asideList(["5.9.6"], discarded: ["x"]),
         .asideWanted(["5.9.6"]), .aside(copy(hasLine: true)), .restore(copy(hasLine: false), request: 3),
         .restored(request: 3), .unchanged("c", epoch(5), number: 8),
     ]
