@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Builds the reconciler's input, and resumes deferred work when it orders nothing.
+// The reconciler decides what this node does about a child, from `ChildFacts` alone. This file gathers those facts, and
+// resumes deferred work when the reconciler orders nothing.
 
 extension Hosting {
-    /// The usual fast path, which skips building the facts: the instance is starting or runs on its owner, and no other
-    /// node has a copy.
+    /// Whether the reconciler can be skipped, as it usually can: the instance is starting or runs on its owner, and no
+    /// other node has a copy. A child that runs on its owner also has its failed moves forgotten.
     mutating func isAtRest(_ slot: Slot, _ owner: inout CachedOwner, _ hub: inout HubContext) -> Bool {
         guard hub.drain == nil, let place = children.place(of: slot), hub.registry.desired(of: slot) == .running,
             !hub.registry.hasForeignCopy(slot), children[place]?.move == nil
@@ -12,50 +13,62 @@ extension Hosting {
         switch phase(place) {
         case .queued, .claiming, .starting: return true
         case .active:
-            guard children[place].map({ $0.epoch.stamp >= hub.runBegan }) ?? false else { return false }
-            let named = hub.owner(of: slot)
-            owner = .known(named)
-            guard named == hub.node else { return false }
-            if children[place].map({ $0.failedMoves > 0 }) ?? false { children.change(place) { $0.failedMoves = 0 } }
+            // An instance from before this node was declared dead may have been replaced.
+            guard let began = children[place]?.epoch.stamp, began >= hub.runBegan else { return false }
+            let ownerNode = hub.owner(of: slot)
+            owner = .known(ownerNode)
+            guard ownerNode == hub.node else { return false }
+            if children[place]?.failedMoves ?? 0 > 0 { children.change(place) { $0.failedMoves = 0 } }
             return true
         default: return false
         }
     }
 
     mutating func facts(of slot: Slot, owner: NodeName?, _ hub: inout HubContext) -> ChildFacts {
-        var rivals: [Rival] = []
-        var isOnStranger = false
-        var walk = hub.registry.walk(slot)
-        while let known = hub.registry.next(&walk) {
-            if known.node == hub.node { continue }
-            guard hub.isMember(known) else {
-                isOnStranger = true
-                continue
-            }
-            rivals.append(Rival(node: known.node, copy: known.copy))
-        }
-        if rivals.count > 1 { rivals.sort { $0.node < $1.node } }
+        let elsewhere = Self.copiesElsewhere(of: slot, &hub)
         let hosted = children.place(of: slot).flatMap { children[$0] }
-        var own = hosted?.fact(runBegan: hub.runBegan, members: hub.memberIncarnations) ?? .nothing
-        // Going on without the source is a failover too. One that left may have given up on this node for another.
-        if case .arriving(let epoch, false, true) = own, hub.now < hub.failoverFrom {
-            own = .arriving(epoch, isSourceThere: true, isPrepared: true)
-        }
-        // A cordoned node also keeps the children that were placed on it.
-        let isPlaced =
+        let own = hosted?.fact(runBegan: hub.runBegan, members: hub.memberIncarnations) ?? .nothing
+        // A recorded placement moves a child even off a node that keeps its children. The exception is a cordoned node
+        // that the placement names.
+        let followsPlacement =
             hub.registry.isPlaced(slot) && !(hub.isCordoned && hub.registry.placedOn(slot).contains(hub.node))
         var facts = ChildFacts(
-            node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,
-            isOnStranger: isOnStranger, serves: hub.serves && hub.drain == nil, acceptsMoves: hub.acceptsMoves,
-            mayStart: hub.doubt(about: .takingOver) == nil, mayGoOn: hub.doubt(about: .resuming) == nil,
-            movesToOwner: hub.acts && (!hub.keepsChildren || isPlaced)
-        )
+            node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own,
+            rivals: elsewhere.onMembers, isOnNonMember: elsewhere.isOnNonMember,
+            serves: hub.serves && hub.drain == nil,
+            acceptsMoves: hub.acceptsMoves,
+            mayStart: hub.doubt(about: .takingOver) == nil,
+            mayGoOn: hub.doubt(about: .resuming) == nil,
+            movesToOwner: hub.acts && (!hub.keepsChildren || followsPlacement))
+        facts.mayFailOver = hub.now >= hub.failoverFrom
         facts.awaitsCount = hosted?.countedUntil.map { $0 > hub.now } ?? false
+        facts.isGranted = hub.settings.authority == .asked
+
+        // The registry does not show unlisted children. Another member may run this one (`foreign`), or has not yet
+        // said whether it does (`unsettled`).
         let verdict = hub.shareVerdict(on: slot)
         if verdict == .unsettled || verdict == .foreign { facts.serves = false }
         if verdict == .unsettled { facts.mayGoOn = false }
-        facts.isGranted = hub.settings.authority == .asked
         return facts
+    }
+
+    /// The child's copies on other members, sorted by node, and whether a node that is joining or gone has one.
+    private static func copiesElsewhere(
+        of slot: Slot, _ hub: inout HubContext
+    ) -> (onMembers: [Rival], isOnNonMember: Bool) {
+        var rivals: [Rival] = []
+        var isOnNonMember = false
+        var walk = hub.registry.walk(slot)
+        while let known = hub.registry.next(&walk) {
+            if known.node == hub.node { continue }
+            if hub.isMember(known) {
+                rivals.append(Rival(node: known.node, copy: known.copy))
+            } else {
+                isOnNonMember = true
+            }
+        }
+        if rivals.count > 1 { rivals.sort { $0.node < $1.node } }
+        return (rivals, isOnNonMember)
     }
 
     /// Resumes deferred work: a restart that is due, or the next step of a move.

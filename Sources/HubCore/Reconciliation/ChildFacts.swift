@@ -10,7 +10,7 @@ package struct ChildFacts: Equatable, Sendable {
     /// Copies in the slices of the other members of the settled view.
     package var rivals: [Rival]
     /// A node outside the view (joining or gone) has a copy.
-    package var isOnStranger: Bool
+    package var isOnNonMember: Bool
     /// This node is in service and not draining.
     package var serves: Bool
     /// This node completes accepted moves: it is serving, or leaving with time left to move the child on.
@@ -19,6 +19,8 @@ package struct ChildFacts: Equatable, Sendable {
     package var mayStart: Bool
     /// This node is serving or leaving, and knows the other members' copies.
     package var mayGoOn: Bool
+    /// `false` for a while after the members change, when news of another node's copy may still be on its way.
+    package var mayFailOver = true
     /// Whether a healthy instance should move to its owner.
     package var movesToOwner: Bool
     /// Whether this node is still waiting for the turn count of a conflicting instance.
@@ -28,7 +30,7 @@ package struct ChildFacts: Equatable, Sendable {
 
     package init(
         node: NodeName, desiredEntry: DesiredFact, owner: NodeName?, own: OwnFact, rivals: [Rival],
-        isOnStranger: Bool = false,
+        isOnNonMember: Bool = false,
         serves: Bool, acceptsMoves: Bool, mayStart: Bool, mayGoOn: Bool, movesToOwner: Bool
     ) {
         self.node = node
@@ -36,7 +38,7 @@ package struct ChildFacts: Equatable, Sendable {
         self.owner = owner
         self.own = own
         self.rivals = rivals
-        self.isOnStranger = isOnStranger
+        self.isOnNonMember = isOnNonMember
         self.serves = serves
         self.acceptsMoves = acceptsMoves
         self.mayStart = mayStart

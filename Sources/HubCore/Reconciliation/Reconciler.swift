@@ -37,7 +37,7 @@ package enum Reconciler {
             return .nothing
         }
         // A stop is irreversible, so wait while a non-member has a copy.
-        if policy == .temporary, !isNew { return child.isOnStranger ? .nothing : .stopDesiring }
+        if policy == .temporary, !isNew { return child.isOnNonMember ? .nothing : .stopDesiring }
         return .begin(isNew ? .start : .failover, epoch: nil)
     }
 
@@ -137,12 +137,14 @@ package enum Reconciler {
     private static func arriving(
         _ child: ChildFacts, _ epoch: Epoch, isSourceThere: Bool, isPrepared: Bool
     ) -> ReconcileOrder {
+        // Going on without the source is a failover. A source that left may have given the child to another node.
+        let awaitsSource = isSourceThere || (isPrepared && !child.mayFailOver)
         // This may be the only state left from one side of a partition. Activate it even if that causes a conflict.
         if isPrepared, !child.isGranted {
             if child.rivals.contains(where: { $0.copy.status == .moved(to: child.node, epoch) }) {
                 return child.acceptsMoves ? .activate(isRestored: false) : .nothing
             }
-            if isSourceThere || child.rivals.contains(where: { $0.copy.status == .moving(to: child.node, epoch) }) {
+            if awaitsSource || child.rivals.contains(where: { $0.copy.status == .moving(to: child.node, epoch) }) {
                 return .nothing
             }
         }
@@ -157,7 +159,7 @@ package enum Reconciler {
             }
         }
         if isElsewhere { return .withdraw }
-        if isSourceThere { return .nothing }
+        if awaitsSource { return .nothing }
         guard isPrepared, !child.rivals.contains(where: { $0.copy.status.hostsChild }) else { return .withdraw }
         return child.acceptsMoves && child.mayGoOn ? .activate(isRestored: true) : .nothing
     }
