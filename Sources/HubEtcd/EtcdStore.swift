@@ -98,7 +98,7 @@ extension EtcdStore {
             let late: [StoredRecord.Key] = try await batch.inParts { part in
                 do {
                     return try await write(part, to: client)
-                } catch let fault as EtcdFault where fault.isOfLength && part.count == 1 {
+                } catch let fault as EtcdFault where fault.isTooLarge && part.count == 1 {
                     large += part
                     return []
                 }
@@ -138,7 +138,7 @@ extension EtcdStore {
         let lease = tombstones > 0 ? try await removal.id(for: tombstones, from: client) : nil
         do {
             return try await write(batch, lease, to: client)
-        } catch let fault as EtcdFault where fault.isOfLease {
+        } catch let fault as EtcdFault where fault.isLeaseGone {
             removal.forget()
             throw fault
         }
@@ -274,7 +274,7 @@ extension EtcdStore {
             return answer.entries.map { entry in
                 StoredRecord(.init(hub: hub, part: part, child: keys.child(in: entry.key, of: part, in: hub)), entry)
             }
-        } catch let fault as EtcdFault where fault.isOfLength && limit > 1 {
+        } catch let fault as EtcdFault where fault.isTooLarge && limit > 1 {
             return try await list(part, of: hub, after: last, limit: limit / 2)
         }
     }

@@ -57,10 +57,10 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case lookingUp(origin: Child?, searchedAt: Instant? = nil)
         /// → lookingUp, or gone
         case searching(since: Instant)
-        /// The number is 0 until a round begins. → failed, or gone
-        case starting(UInt64, hadOrigin: Bool)
+        /// The round is `nil` while the child waits for the next one. → failed, or gone
+        case starting(round: UInt64?, hadOrigin: Bool)
         /// The owner is asked to start this origin. → refuted, failed, or gone
-        case speculating(UInt64, Child)
+        case speculating(round: UInt64?, Child)
         /// The owner has turned the speculative start down, or the child has served its calls and ended already. So
         /// only a call that still waits starts it. → lookingUp, or gone
         case refuted(until: Instant)
@@ -197,12 +197,12 @@ package struct WakeMachine<Fault: Sendable>: Machine {
 
     private mutating func note(_ demand: Demand?, for child: ChildID) {
         switch wakes[child] {
-        case .lookingUp, .searching, .starting(0, _), .speculating(0, _):
+        case .lookingUp, .searching, .starting(round: nil, _), .speculating(round: nil, _):
             demands[child] = Demand.joined(demands[child], demand)
         case .speculating(_, let origin) where demands[child]?.isRefusable == true && demand?.isRefusable != true:
             // The owner must hear that this wake may no longer wait behind a crowd.
             demands[child] = Demand.joined(demands[child], demand)
-            wakes[child] = .speculating(0, origin)
+            wakes[child] = .speculating(round: nil, origin)
             round.left.remove(child)
             speculates.append(origin)
         case .refuted, nil: demands[child] = demand
@@ -214,16 +214,16 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     private mutating func start(sleeper child: Child, isSpeculative: Bool) {
         let isForCalls = demands.removeValue(forKey: child.id) != nil
         switch wakes[child.id] {
-        case .starting(let number, _) where number == 0 || !isForCalls: return
-        case .speculating(0, _): speculates.removeAll { $0.id == child.id }
+        case .starting(let number, _) where number == nil || !isForCalls: return
+        case .speculating(round: nil, _): speculates.removeAll { $0.id == child.id }
         case .lookingUp: unlooked.removeAll { $0 == child.id }
         default: break
         }
         if isSpeculative {
-            wakes[child.id] = .speculating(0, child)
+            wakes[child.id] = .speculating(round: nil, child)
             speculates.append(child)
         } else {
-            wakes[child.id] = .starting(0, hadOrigin: false)
+            wakes[child.id] = .starting(round: nil, hadOrigin: false)
             unstarted.append((child, needs[child.id]?.sleptUnder))
         }
     }
@@ -261,7 +261,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             wakes[origin.id] = .resting(until: until)
             return failures.add(origin.id, at: until)
         }
-        wakes[origin.id] = .speculating(0, origin)
+        wakes[origin.id] = .speculating(round: nil, origin)
         speculates.append(origin)
     }
 
@@ -297,7 +297,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             round.left.remove(child)
             return effects.append(.search(child, since: now))
         }
-        wakes[child] = .starting(0, hadOrigin: origin != nil)
+        wakes[child] = .starting(round: nil, hadOrigin: origin != nil)
         unstarted.append((found, copy?.child == nil ? nil : copy?.epoch))
         round.left.remove(child)
     }
@@ -322,7 +322,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         }
         for (child, epoch) in found {
             if case .starting(_, let hadOrigin)? = wakes[child.id] {
-                wakes[child.id] = .starting(number, hadOrigin: hadOrigin)
+                wakes[child.id] = .starting(round: number, hadOrigin: hadOrigin)
             }
             sleepers[child.id] = epoch
         }
@@ -338,7 +338,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
                 end(origin.id, nil, at: now, &effects)
                 continue
             }
-            wakes[origin.id] = .speculating(round.number, origin)
+            wakes[origin.id] = .speculating(round: round.number, origin)
             round.left.insert(origin.id)
             asked.append(origin)
             options.sleepers[origin.id] = needs[origin.id]?.sleptUnder

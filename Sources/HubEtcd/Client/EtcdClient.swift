@@ -82,7 +82,7 @@ final class EtcdClient: Sendable {
                 let answer = try await ask(members[member], path, body)
                 state.withLock { $0.member = member }
                 return try JSONDecoder().decode(Answer.self, from: answer)
-            } catch let fault as EtcdFault where !fault.isOfMember {
+            } catch let fault as EtcdFault where !fault.mayTryAnotherMember {
                 throw fault
             } catch {
                 // An error from etcd is more informative than a connection failure.
@@ -101,7 +101,7 @@ final class EtcdClient: Sendable {
         let known = try await token(from: member, over: pool)
         do {
             return try await post(request(member, path, body, known), over: pool)
-        } catch let fault as EtcdFault where fault.isOfToken && user != nil {
+        } catch let fault as EtcdFault where fault.needsNewToken && user != nil {
             state.withLock { if $0.token == known { $0.token = nil } }
             return try await post(request(member, path, body, try await token(from: member, over: pool)), over: pool)
         }

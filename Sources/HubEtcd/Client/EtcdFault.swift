@@ -9,7 +9,7 @@ extension ArraySlice {
     func inParts<Result>(_ body: (Self) async throws -> [Result]) async throws -> [Result] {
         do {
             return try await body(self)
-        } catch let fault as EtcdFault where fault.isOfLength && count > 1 {
+        } catch let fault as EtcdFault where fault.isTooLarge && count > 1 {
             return try await prefix(count / 2).inParts(body) + dropFirst(count / 2).inParts(body)
         }
     }
@@ -18,18 +18,15 @@ extension ArraySlice {
 /// An error response from etcd.
 struct EtcdFault: Error, CustomStringConvertible {
     let message: String
-    /// The request may succeed on another member.
-    private(set) var isOfMember = false
-    /// The client must authenticate again.
-    private(set) var isOfToken = false
+    private(set) var mayTryAnotherMember = false
+    private(set) var needsNewToken = false
     /// The request or its response is too large.
-    private(set) var isOfLength = false
-    /// The lease no longer exists.
-    var isOfLease: Bool { message.contains("lease not found") }
+    private(set) var isTooLarge = false
+    var isLeaseGone: Bool { message.contains("lease not found") }
 
     static var longAnswer: EtcdFault {
         var fault = EtcdFault(message: "the answer is too long")
-        fault.isOfLength = true
+        fault.isTooLarge = true
         return fault
     }
 
@@ -44,11 +41,11 @@ struct EtcdFault: Error, CustomStringConvertible {
         let plain = "status \(status.code): \(String(decoding: body.prefix(300), as: UTF8.self))"
         let message = text?.error ?? text?.message ?? plain
         self.message = message
-        isOfLength =
+        isTooLarge =
             status == .payloadTooLarge
             || ["too many operations", "request is too large", "larger than max"].contains { message.contains($0) }
-        isOfMember = !isOfLength && (status.code >= 500 || [408, 429].contains(status.code))
-        isOfToken = status == .unauthorized || ["auth", "user name is empty"].contains { message.contains($0) }
+        mayTryAnotherMember = !isTooLarge && (status.code >= 500 || [408, 429].contains(status.code))
+        needsNewToken = status == .unauthorized || ["auth", "user name is empty"].contains { message.contains($0) }
     }
 
     var description: String { "etcd: \(Escaped(message))" }

@@ -47,12 +47,13 @@ struct StorePages: Sendable {
     /// How the ids of states begin, up to a colon. It reads one short page for each, and gives up among many ids
     /// without a colon.
     func prefixes() async throws -> Set<ProcessKind> {
-        var (found, last) = (Set<ProcessKind>(), ChildID?.none)
+        var found: Set<ProcessKind> = []
+        var last: ChildID?
         for _ in 0..<Limits.kindSearch.pages {
             let ids = try await page(.state, after: last, limit: Limits.kindSearch.length).map(\.key.child)
             guard let end = ids.last else { break }
             found.formUnion(ids.compactMap(\.entityName?.kind))
-            // A semicolon follows the colon in every order.
+            // Skip this kind: `Kind;` sorts after every `Kind:key`.
             last = end.entityName.map { ChildID("\($0.kind);") } ?? end
         }
         return found
@@ -60,7 +61,10 @@ struct StorePages: Sendable {
 
     /// Counts the stored entities of a kind, up to a limit.
     func count(_ kind: ProcessKind) async throws -> (count: Int, isAll: Bool) {
-        var (count, read, bytes, last) = (0, 0, 0, ChildID(entity: "", of: kind))
+        var count = 0
+        var read = 0
+        var bytes = 0
+        var last = ChildID(entity: "", of: kind)
         while read < Limits.countedOrphans.states, bytes < Limits.countedOrphans.bytes {
             let limit = read == 0 ? Limits.kindSearch.length : Limits.storePage
             let page = try await page(.state, after: last, limit: limit).prefix {
@@ -70,7 +74,9 @@ struct StorePages: Sendable {
             count += kinds.count { $0 == kind }
             // The ids of other processes may have a colon too.
             guard let end = page.last, count > 0 || kinds.isEmpty else { return (count, true) }
-            (read, bytes, last) = (read + page.count, page.reduce(bytes) { $0 + $1.value.count }, end.key.child)
+            read += page.count
+            bytes += page.reduce(0) { $0 + $1.value.count }
+            last = end.key.child
         }
         return (count, false)
     }
