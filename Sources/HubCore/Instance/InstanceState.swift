@@ -260,13 +260,19 @@ package struct InstanceState: Sendable {
         case (.nodeLeaves, .making): if end == nil { note = .end(InstanceEnd(reason: .shutdown)) }
         case (.nodeLeaves, _): begin(InstanceEnd(reason: .shutdown), &step)
         case (.lost(let code, let why), _): lose(code, why, &step)
-
-        case (.stateTaken(work, let result), _): taken(result, &step)
-        case (.stateLabelled(work, let state), _): labelled(state, &step)
-        case (.stateCopied(work, let isCopied, let callersWait), _): copied(isCopied, callersWait, &step)
-        case (.recovered(work, let recovery), _): recovered(recovery, &step)
-        case (.done(work, let failure), _): done(failure, &step)
         case (.timePassed(let callersWait), _): timePassed(callersWait, &step)
+        default: finishWork(with: event, &step)
+        }
+    }
+
+    /// Takes the result of the current work. Any other event has come too late, or in the wrong phase.
+    private mutating func finishWork(with event: InstanceEvent, _ step: inout Step) {
+        switch event {
+        case .stateTaken(work, let result): taken(result, &step)
+        case .stateLabelled(work, let state): labelled(state, &step)
+        case .stateCopied(work, let isCopied, let callersWait): copied(isCopied, callersWait, &step)
+        case .recovered(work, let recovery): recovered(recovery, &step)
+        case .done(work, let failure): done(failure, &step)
         default: if let refusal = event.refusal { step.add(.report(refusal)) }
         }
     }

@@ -61,12 +61,7 @@ extension HubMessage {
                 writer.u8(report.rawValue)
             case .signals(let signals, let stamp):
                 writer.u8(16)
-                try writer.rowCount(signals.count)
-                try writer.names(signals.map(\.child))
-                for signal in signals {
-                    writer.u8(signal.state.rawValue)
-                    writer.stamp(signal.stamp)
-                }
+                try Self.encode(signals, into: &writer)
                 writer.stamp(stamp)
             case .fitness(let message):
                 writer.u8(17)
@@ -77,6 +72,15 @@ extension HubMessage {
             case .unknown(let tag):
                 writer.u8(tag)
             }
+        }
+    }
+
+    private static func encode(_ signals: [WakeSignal], into writer: inout ByteWriter) throws(WireFault) {
+        try writer.rowCount(signals.count)
+        try writer.names(signals.map(\.child))
+        for signal in signals {
+            writer.u8(signal.state.rawValue)
+            writer.stamp(signal.stamp)
         }
     }
 

@@ -256,19 +256,7 @@ extension HubEffectHandler {
             ready.open()
             calls.sender.informed(of: hub)
             records.informed()
-        case .quorumChanged(let hasQuorum, let members, let size):
-            isPartitioned.store(!hasQuorum, ordering: .relaxed)
-            durability.post(.quorumChanged(hasQuorum))
-            if !hasQuorum {
-                for instance in instances.all where instance.owner === owner { instance.post(.quorumLost) }
-            }
-            let metadata: Logger.Metadata = ["members": "\(members)", "of": "\(size)"]
-            if hasQuorum {
-                logger.notice("this side of the cluster has quorum: processes run", metadata: metadata)
-            } else {
-                logger.warning(
-                    "this side of the cluster has no quorum: starts and calls are refused", metadata: metadata)
-            }
+        case .quorumChanged(let hasQuorum, let members, let size): quorumChanged(hasQuorum, members: members, of: size)
         case .quarantined(let child, let failures):
             logger.error(
                 "a child keeps failing",
@@ -302,6 +290,21 @@ extension HubEffectHandler {
 }
 
 extension HubEffectHandler {
+    private func quorumChanged(_ hasQuorum: Bool, members: Int, of size: Int) {
+        isPartitioned.store(!hasQuorum, ordering: .relaxed)
+        durability.post(.quorumChanged(hasQuorum))
+        if !hasQuorum {
+            for instance in instances.all where instance.owner === owner { instance.post(.quorumLost) }
+        }
+        let metadata: Logger.Metadata = ["members": "\(members)", "of": "\(size)"]
+        if hasQuorum {
+            logger.notice("this side of the cluster has quorum: processes run", metadata: metadata)
+        } else {
+            logger.warning(
+                "this side of the cluster has no quorum: starts and calls are refused", metadata: metadata)
+        }
+    }
+
     private func perform(_ note: SavingNote) {
         switch note {
         case .storeAway(let isAway): durability.post(.storeAway(isAway))

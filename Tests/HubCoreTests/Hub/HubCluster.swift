@@ -338,17 +338,7 @@ final class HubCluster {
                 let turns = UInt64(node.counts[instance] ?? 0)
                 post(.turnsCounted(instance, turns), to: node.name, after: 20_000)
             }
-        case .stopInstances(let orders):
-            node.stops += orders
-            for order in orders where order.savesStop && !node.savingStops.contains(order.instance) {
-                node.instances[order.instance] = .ending
-                node.savingStops.append(order.instance)
-            }
-            for order in orders where !node.savingStops.contains(order.instance) {
-                if order.leavesState { leaveState(order.instance, node) }
-                if node.husks.contains(order.instance) { leaveState(order.instance, node, isRival: false) }
-                end(order.instance, node)
-            }
+        case .stopInstances(let orders): stopInstances(orders, node)
         case .renewInstances(let orders):
             for order in orders {
                 rename(order.instance, order.epoch, node)
@@ -373,6 +363,19 @@ final class HubCluster {
         case .continueWork: post(.workContinued, to: node.name)
         case .record(let records): node.record(records)
         case .tell(let note): tell(note, node)
+        }
+    }
+
+    private func stopInstances(_ orders: [StopOrder], _ node: Node) {
+        node.stops += orders
+        for order in orders where order.savesStop && !node.savingStops.contains(order.instance) {
+            node.instances[order.instance] = .ending
+            node.savingStops.append(order.instance)
+        }
+        for order in orders where !node.savingStops.contains(order.instance) {
+            if order.leavesState { leaveState(order.instance, node) }
+            if node.husks.contains(order.instance) { leaveState(order.instance, node, isRival: false) }
+            end(order.instance, node)
         }
     }
 
