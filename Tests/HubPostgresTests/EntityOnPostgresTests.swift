@@ -112,7 +112,7 @@
                 // No node runs it for a moment while it moves back.
                 try await eventually { (try? cluster.host(of: "Till:0")) == host }
                 #expect(try await tills[0].sum == 3)
-                #expect(try cluster.nodes.allSatisfy { try cluster.hub(on: $0).statesSetAside().isEmpty })
+                #expect(try cluster.nodes.allSatisfy { try cluster.hub(on: $0).forkedStates().isEmpty })
             }
         }
     }

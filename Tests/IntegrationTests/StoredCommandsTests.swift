@@ -121,16 +121,16 @@ final class StoredCommandsTests: Sendable {
                 for _ in 0..<5 { _ = try await counter.add(1) }
                 _ = try await b.start(Counter.self, id: "c", .init()).add(100)
                 try b.node.connect(to: try await a.node.whenListening())
-                try await eventually("a state is set aside") { a.statesSetAside().count == 1 }
-                let lost = try #require(a.statesSetAside().first).id
+                try await eventually("a state is set aside") { a.forkedStates().count == 1 }
+                let lost = try #require(a.forkedStates().first).id
                 #expect(try await phub("set-aside").contains(lost))
                 let isHundred = try await phub("set-aside", "show", lost).contains(#/"sum" ?: 100/#)
                 #expect(try await phub("set-aside", "keep", lost).contains("runs from that state"))
                 #expect(try await counter.value() == (isHundred ? 100 : 5))
                 try await eventually("the other one is set aside") {
-                    a.statesSetAside().map { $0.id == lost } == [false]
+                    a.forkedStates().map { $0.id == lost } == [false]
                 }
-                _ = try await phub("set-aside", "discard", try #require(a.statesSetAside().first).id)
+                _ = try await phub("set-aside", "discard", try #require(a.forkedStates().first).id)
                 #expect(try await phub("set-aside", "list").contains("no states"))
                 #expect(try await phub("set-aside", "show", lost, ends: 1).contains("unknownState"))
             }

@@ -48,7 +48,7 @@ final class ClusterItemStore: ItemStore {
 
 extension ClusterItemStore {
     var records: [String: ItemRecord] {
-        let entries = hub.tagged(label).compactMap { entry in
+        let entries = hub.knownChildren(tagged: label).compactMap { entry in
             entry.itemRecord.map { (entry.id.rawValue, $0) }
         }
         return Dictionary(entries) { $1 }

@@ -75,7 +75,7 @@ struct ProcessQuery: Hashable, Sendable {
 
     /// Uses the hub's lookup by tag or failure where possible, to avoid a full scan.
     private func candidates(in hub: Hub, _ part: Int) -> [RegistryEntry] {
-        if let tag { return hub.tagged(tag) }
+        if let tag { return hub.knownChildren(tagged: tag) }
         return isIndexed ? hub.failingChildren(atMost: .max) : hub.children(inPart: part)
     }
 

@@ -31,6 +31,18 @@ extension Hub {
     /// The former name of ``knownChildren(with:)``.
     @available(*, deprecated, renamed: "knownChildren(with:)")
     public func children(with metadata: [String: MetadataValue]) -> [RegistryEntry] { knownChildren(with: metadata) }
+
+    /// The former name of ``knownChildren(tagged:)``.
+    @available(*, deprecated, renamed: "knownChildren(tagged:)")
+    public func tagged(_ tag: String) -> [RegistryEntry] { knownChildren(tagged: tag) }
+
+    /// The former name of ``isRedistributing``.
+    @available(*, deprecated, renamed: "isRedistributing")
+    public var isLocked: Bool { isRedistributing }
+
+    /// The former name of ``forkedStates()``.
+    @available(*, deprecated, renamed: "forkedStates()")
+    public func statesSetAside() -> [SetAsideState] { forkedStates() }
 }
 
 /// The former name of ``ChildHost``. Foundation has a `Host` too.

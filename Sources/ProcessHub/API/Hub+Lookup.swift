@@ -34,8 +34,8 @@ extension Hub {
         return asShown(self.node.calls.table.listings(of: id, on: node))
     }
 
-    /// The children with a tag, unordered. The cost is proportional to the number of matches.
-    public func tagged(_ tag: String) -> [RegistryEntry] {
+    /// Those of ``knownChildren()`` that have a tag, unordered. The cost is proportional to the number of matches.
+    public func knownChildren(tagged tag: String) -> [RegistryEntry] {
         asShown(node.calls.table.listings(of: id, tagged: tag))
     }
 
@@ -54,7 +54,7 @@ extension Hub {
 
     /// Whether this node's children are being redistributed because a member joined or left. This blocks no operation.
     /// ``HookKey/lockChanged`` reports each change.
-    public var isLocked: Bool { runtime.isLocked }
+    public var isRedistributing: Bool { runtime.isRedistributing }
 
     /// The members that run this hub, including this node, sorted by name. Empty until this node has a view.
     public var members: [Member] { runtime.members }

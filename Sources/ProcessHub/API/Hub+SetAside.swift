@@ -6,7 +6,7 @@ internal import Synchronization
 /// States that were set aside. See <doc:WhenHistoriesFork>.
 extension Hub {
     /// The states that lost a fork and were not discarded, sorted by child. Every member has them all.
-    public func statesSetAside() -> [SetAsideState] { allStatesSetAside.filter { $0.replacement == nil } }
+    public func forkedStates() -> [SetAsideState] { allStatesSetAside.filter { $0.replacement == nil } }
 
     /// The states that edits and restores have replaced, sorted by child and then by age. See <doc:RepairingData>.
     public func replacedStates() -> [SetAsideState] { allStatesSetAside.filter { $0.replacement != nil } }

@@ -25,7 +25,7 @@ final class HubEffectHandler: Sendable {
     /// Whether some member may run entities that only it lists.
     let hasUnlisted = Atomic(false)
     /// Whether children are being redistributed.
-    let isLocked = Atomic(false)
+    let isRedistributing = Atomic(false)
     /// Opens when every child has moved or stopped. See `drainResult`.
     let drained = Latch()
     let drainResult = Mutex<(moved: Int, left: [ChildID])>((0, []))
@@ -249,7 +249,7 @@ extension HubEffectHandler {
             storage?.noteSleepers()
             durability.recorded()
         case .sizeChanged(let size): durability.post(.sizeChanged(size))
-        case .locked(let isLocked): self.isLocked.store(isLocked, ordering: .relaxed)
+        case .locked(let isLocked): isRedistributing.store(isLocked, ordering: .relaxed)
         case .informed(let isInformed):
             self.isInformed.store(isInformed, ordering: .releasing)
             guard isInformed else { return }

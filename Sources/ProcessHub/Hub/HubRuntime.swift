@@ -256,7 +256,7 @@ extension HubRuntime {
     var isReunited: Bool { driver.look { $0.isReunited(at: Clock.elapsed()) } }
     var hasSteppedAside: Bool { handler.hasSteppedAside.load(ordering: .relaxed) }
 
-    var isLocked: Bool { handler.isLocked.load(ordering: .relaxed) }
+    var isRedistributing: Bool { handler.isRedistributing.load(ordering: .relaxed) }
 
     /// The desired child with this id.
     func child(_ id: ChildID) -> Child? { Self.child(id, of: driver) }

@@ -33,7 +33,7 @@ struct ConflictHookTests {
             }
             let address = try await hubs[0].node.whenListening()
             for hub in apart.dropFirst() { try hub.node.connect(to: address) }
-            try await eventually { apart.allSatisfy { $0.members.count == count && !$0.isLocked } }
+            try await eventually { apart.allSatisfy { $0.members.count == count && !$0.isRedistributing } }
             try await Cluster(hubs: apart).agree(on: Set(ids))
             try await eventually(within: 20) { Set(journal.entries).count == ids.count }
         }

@@ -12,7 +12,7 @@ struct ShutdownHookTests {
             let (hub, journal) = (cluster.hubs[1], Journal())
             let ids = (1...20).map { ChildID("c-\($0)") }
             try await hub.start(ids.map { Child(Bench.self, id: $0, .init()) }).result.get()
-            try await eventually { !hub.isLocked }
+            try await eventually { !hub.isRedistributing }
             let local = hub.knownChildren(on: "b").count
             try hub.addHooks([
                 .on(.hubShutdown, id: "note") { _ in

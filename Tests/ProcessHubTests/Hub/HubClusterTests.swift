@@ -25,7 +25,7 @@ struct HubClusterTests {
             let owners = RendezvousHashing().owners(of: result.ids, copies: 1, in: view)
             for (one, owner) in zip(result.started, owners) { #expect([one.host.node] == owner) }
             for hub in cluster.hubs {
-                #expect(hub.tagged("t").count == 300)
+                #expect(hub.knownChildren(tagged: "t").count == 300)
                 for number in stride(from: 0, to: 300, by: 29) {
                     #expect(try await hub.process("c-\(number)", as: Bench.self).value == number)
                 }
@@ -89,8 +89,8 @@ struct HubClusterTests {
             #expect(cluster.hubs[1].knownChild("c-3")?.tags == ["x"])
             for hub in cluster.hubs {
                 try await eventually(within: 30) {
-                    hub.tagged("x").map(\.id) == ["c-3"] && hub.knownChild("c-3")?.metadata == ["n": 2]
-                        && hub.tagged("t").count == 19
+                    hub.knownChildren(tagged: "x").map(\.id) == ["c-3"] && hub.knownChild("c-3")?.metadata == ["n": 2]
+                        && hub.knownChildren(tagged: "t").count == 19
                 }
             }
         }

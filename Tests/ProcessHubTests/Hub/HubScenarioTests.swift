@@ -26,7 +26,7 @@ struct HubScenarioTests {
                 let made = try #require(hub.specification(of: "a text"))
                 #expect(made.kind == Bench.kind && made.tags == ["t"])
                 #expect(try made.arguments(of: Bench.self)?.start == 3)
-                try await eventually { !hub.isLocked }
+                try await eventually { !hub.isRedistributing }
             }
             #expect(try await hub.stop(["a text"]).result.ids == ["a text"])
             try await cluster.agree(on: [])

@@ -51,12 +51,14 @@ struct HubTests {
             #expect(try made.arguments(of: Bench.self)?.start == 5)
             #expect(made.metadata == ["n": 1] && made.tags == ["billing"] && made.restart == .permanent)
             #expect(hub.knownChildren(with: ["n": 1]) == [entry] && hub.knownChildren(with: ["n": 2]).isEmpty)
-            #expect(!hub.isLocked && hub.specification(of: "d") == nil)
+            #expect(!hub.isRedistributing && hub.specification(of: "d") == nil)
             #expect(try await bench.increment(by: 1) == 6)
             #expect(try await bench.fence() == entry.host?.epoch)
             #expect(try await bench.tags() == ["billing"])
             try await hub.stop("c")
-            #expect(hub.knownChild("c") == nil && hub.knownChildren().isEmpty && hub.tagged("billing").isEmpty)
+            #expect(
+                hub.knownChild("c") == nil && hub.knownChildren().isEmpty
+                    && hub.knownChildren(tagged: "billing").isEmpty)
             #expect(hub.specification(of: "c") == nil && hub.knownChildren(with: ["n": 1]).isEmpty)
             let error = await failure { try await bench.value }
             #expect(error?.code == .unknownProcess && error?.outcome == .notExecuted)
@@ -76,7 +78,8 @@ struct HubTests {
             #expect(Set(hub.knownChildren().map(\.id)) == Set(result.ids))
             #expect(hub.knownChildren(on: "a").count == 1_000 && hub.knownChildren(on: "b").isEmpty)
             #expect(
-                Set(hub.tagged("t3").map(\.id)) == Set(stride(from: 3, to: 1_000, by: 10).map { ChildID("n-\($0)") }))
+                Set(hub.knownChildren(tagged: "t3").map(\.id))
+                    == Set(stride(from: 3, to: 1_000, by: 10).map { ChildID("n-\($0)") }))
             for reference in try result.processes(as: Bench.self).suffix(3) {
                 #expect(try await reference.value >= 997)
             }
@@ -190,7 +193,7 @@ struct HubTests {
             let bench = try await hub.start(Bench.self, id: "c", .init(), metadata: ["n": 1], tags: ["old"])
             let epoch = hub.knownChild("c")?.host?.epoch
             try await hub.update("c", tags: ["new"])
-            #expect(hub.tagged("old").isEmpty && hub.tagged("new").map(\.id) == ["c"])
+            #expect(hub.knownChildren(tagged: "old").isEmpty && hub.knownChildren(tagged: "new").map(\.id) == ["c"])
             #expect(hub.knownChild("c")?.metadata == ["n": 1])
             try await hub.update("c", metadata: [:])
             #expect(hub.knownChild("c")?.metadata == [:] && hub.knownChild("c")?.tags == ["new"])

@@ -79,7 +79,7 @@ struct SettingsTests {
             let active = try hub.replicas("c", as: Bench.self).filter { $0.role == .active }.map(\.node)
             #expect(active.count == (model == .activeActive ? 2 : 1) && result.nodes == active)
             let entries = [
-                hub.knownChild("c"), hub.knownChildren().first, hub.tagged("t").first,
+                hub.knownChild("c"), hub.knownChildren().first, hub.knownChildren(tagged: "t").first,
                 hub.knownChildren(with: ["n": 1]).first,
             ]
             #expect(entries.allSatisfy { $0?.hosts.map(\.node) == active })

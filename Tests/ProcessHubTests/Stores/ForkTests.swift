@@ -45,10 +45,10 @@ struct ForkTests {
         try await running(old.node, new.node) {
             #expect(try await new.start(SafeMeter.self, id: "m").add(100) == 100)
             try await join(old, new)
-            try await eventually { old.statesSetAside().count == 1 && new.statesSetAside().count == 1 }
+            try await eventually { old.forkedStates().count == 1 && new.forkedStates().count == 1 }
             try await eventually { await count("m", in: new) == 30 && told.entries == ["m"] }
 
-            let aside = try #require(new.statesSetAside().first)
+            let aside = try #require(new.forkedStates().first)
             #expect(aside.child == "m" && aside.kind == SafeMeter.kind)
             for hub in [old, new] { #expect(try await hub.read(aside, as: SafeMeter.self) == 100) }
             #expect(await failure { try await new.read(aside, as: Tab.self) }?.code == .wrongKind)
@@ -57,14 +57,14 @@ struct ForkTests {
             #expect(await count("m", in: new) == 100)
             try await new.discard(aside)
             #expect(await failure { try await new.restore(aside) }?.code == .unknownProcess)
-            try await eventually { old.statesSetAside().count == 1 && old.statesSetAside() == new.statesSetAside() }
+            try await eventually { old.forkedStates().count == 1 && old.forkedStates() == new.forkedStates() }
         }
 
         let first = try hub("a", disks.0)
         try await running(first.node) {
             try await first.whenReady()
-            let replaced = try #require(first.statesSetAside().first)
-            #expect(first.statesSetAside().count == 1)
+            let replaced = try #require(first.forkedStates().first)
+            #expect(first.forkedStates().count == 1)
             #expect(try await first.read(replaced, as: SafeMeter.self) == 30)
         }
     }
@@ -81,11 +81,11 @@ struct ForkTests {
         try await running(old.node, new.node) {
             _ = try await new.start(SafeMeter.self, id: "m").add(100)
             try await join(old, new)
-            try await eventually { old.statesSetAside().count == 1 && new.statesSetAside().count == 1 }
+            try await eventually { old.forkedStates().count == 1 && new.forkedStates().count == 1 }
             try await eventually { await count("m", in: new) == 30 }
             try await new.erase("m")
-            #expect(new.statesSetAside().isEmpty)
-            try await eventually { old.statesSetAside().isEmpty }
+            #expect(new.forkedStates().isEmpty)
+            try await eventually { old.forkedStates().isEmpty }
         }
     }
 
@@ -108,7 +108,7 @@ struct ForkTests {
             if idle != nil { try await eventually { hubs.allSatisfy { $0.knownChildren().isEmpty } } }
             try await join(hubs[0], hubs[1])
             try await eventually { (try? await hubs[0].process("t", as: Tab.self).add(0)) == [0, 1] }
-            #expect(hubs.allSatisfy { $0.statesSetAside().isEmpty })
+            #expect(hubs.allSatisfy { $0.forkedStates().isEmpty })
         }
     }
 
@@ -120,8 +120,8 @@ struct ForkTests {
             for _ in 0..<5 { _ = try await longer.add(1) }
             _ = try await hubs[1].start(CopiedMeter.self, id: "m").add(70)
             try await join(hubs[0], hubs[1])
-            try await eventually { hubs.allSatisfy { $0.statesSetAside().count == 1 } }
-            #expect(try await hubs[1].read(try #require(hubs[1].statesSetAside().first), as: CopiedMeter.self) == 70)
+            try await eventually { hubs.allSatisfy { $0.forkedStates().count == 1 } }
+            #expect(try await hubs[1].read(try #require(hubs[1].forkedStates().first), as: CopiedMeter.self) == 70)
             try await eventually { (try? await longer.add(0)) == 5 }
         }
     }
@@ -141,10 +141,10 @@ struct ForkTests {
             for _ in 0..<9 { _ = try await longer.add(1) }
             _ = try await shorter.add(70)
             try await join(hubs[0], hubs[1])
-            try await eventually { hubs.allSatisfy { $0.statesSetAside().count == 1 } }
+            try await eventually { hubs.allSatisfy { $0.forkedStates().count == 1 } }
             #expect(try await shorter.add(0) == 9)
 
-            let aside = try #require(hubs[0].statesSetAside().first)
+            let aside = try #require(hubs[0].forkedStates().first)
             for hub in hubs {
                 try await hub.restore(aside)
                 #expect(try await longer.add(1) == 71)

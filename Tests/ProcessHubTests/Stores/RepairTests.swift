@@ -97,7 +97,7 @@ struct RepairTests {
             try await cluster.advance(by: .seconds(70))
             #expect(try await [ada.gold, cluster.hub[Vault.self, "bob"].gold] == [10, 5])
             #expect(try await cluster.hub.read(try #require(cluster.hub.replacedStates().last), as: Vault.self) == 101)
-            #expect(cluster.hub.statesSetAside().isEmpty)
+            #expect(cluster.hub.forkedStates().isEmpty)
 
             try await cluster.hub.erase(Vault.self, "ada")
             try await cluster.restartAll(crashing: true)

@@ -105,7 +105,7 @@ extension RestoreTests {
                 try await restore(cluster, .overwrite, leavesOpen: leavesOpen)
                 try await expectDelivered(in: cluster)
             }
-            #expect(cluster.hub.statesSetAside().isEmpty)
+            #expect(cluster.hub.forkedStates().isEmpty)
         }
     }
 

@@ -164,7 +164,7 @@ struct EntityTests {
             for _ in 1...10 { _ = try await cluster.hub(on: host)[Jar.self, "a"].sum }
             try await cluster.heal()
             #expect(try await cluster.jar("a").sum == 1)
-            #expect(cluster.hub.statesSetAside().isEmpty)
+            #expect(cluster.hub.forkedStates().isEmpty)
         }
     }
 

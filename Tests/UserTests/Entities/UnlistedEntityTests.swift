@@ -119,7 +119,7 @@ struct UnlistedEntityTests {
             try await cluster.hub.update("Jar:b", tags: ["full"])
             try await cluster.advance(by: .seconds(600))
             #expect(try await cluster.jar("b").sum == 5)
-            #expect(cluster.hub.tagged("full").map(\.id) == ["Jar:b"])
+            #expect(cluster.hub.knownChildren(tagged: "full").map(\.id) == ["Jar:b"])
         }
     }
 }

@@ -33,7 +33,7 @@ struct Format2Tests {
         let author = try hub.process("author", as: Chronicle.self)
         let lines: [String] = ["title"] + Chronicle.pages + ["first", "second"]
         #expect(try await author.changes() > 0, "the journal is replayed")
-        #expect(hub.tagged("kept").count == 1)
+        #expect(hub.knownChildren(tagged: "kept").count == 1)
 
         let answer = try await withIdempotencyKey("key") { try await author.announce("first") }
         #expect(answer == lines.count - 1)

@@ -13,6 +13,9 @@ func formerNames() async throws {
         let entry = try #require(hub.lookup("p"))
         #expect(hub.children() == [entry] && hub.children(on: "a") == [entry])
         #expect(hub.children(with: ["region": "eu"]) == [entry] && hub.children(with: ["region": "us"]).isEmpty)
+        try await hub.start(PlainKind.self, id: "t", tags: ["red"])
+        #expect(hub.tagged("red").map(\.id) == ["t"] && hub.statesSetAside().isEmpty)
+        try await eventually { !hub.isLocked }
         await #expect(throws: BackupError.self) { try await hub.restore(from: #filePath) }
         await hub.stop()
         let error = await #expect(throws: HubError.self) { try await hub.start(PlainKind.self, id: "q") }

@@ -41,7 +41,7 @@ enum ChildCases {
             },
             Case("tag query 1000 of 100000") { time in
                 try await Callers(1, timesEach: true).run(for: time) { _ in
-                    guard full.tagged("rare").count == many.count / 100 else { throw WrongAnswer() }
+                    guard full.knownChildren(tagged: "rare").count == many.count / 100 else { throw WrongAnswer() }
                 }
             },
         ]
