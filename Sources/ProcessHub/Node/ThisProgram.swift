@@ -6,7 +6,7 @@ internal import HubTransport
 /// What the command lines need from the layers below.
 package enum ThisProgram {
     /// The package's version, and the build, which tells programs apart.
-    package static let version = "ProcessHub 1.3.0, build \(build)"
+    package static let version = "ProcessHub 1.4.0, build \(build)"
     package static let build = String(Release.current.number, radix: 16)
 
     /// The text of a file as editors save it: UTF-8 or UTF-16, with or without a byte-order mark.
