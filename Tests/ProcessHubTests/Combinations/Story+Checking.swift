@@ -61,7 +61,7 @@ extension Story {
                 let members = hub.members.map(\.name)
                 if members != self.nodes.names { return "\(hub.node.name) sees \(members)" }
                 if hub.isPartitioned { return "\(hub.node.name) is partitioned" }
-                if hub.isLocked { return "\(hub.node.name) still redistributes" }
+                if hub.isRedistributing { return "\(hub.node.name) still redistributes" }
             }
             for id in Self.lists.keys.sorted() {
                 if let fault = self.expected[id] == nil ? self.traces(of: id) : try self.misplacement(of: id) {
