@@ -3,6 +3,9 @@
 
 import PackageDescription
 
+/// Examples/new.sh sets this in a project's copy of the library. See the end of this file.
+let isVendored = false
+
 let settings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
@@ -15,10 +18,10 @@ let searched =
     settings + (Context.environment["PHUB_OPTIMISE"] == "1" ? [.unsafeFlags(["-O", "-assert-config", "Debug"])] : [])
 
 /// Naming a trait turns the default ones off, so the others enable these too.
-let usual: Set = ["Admin", "Etcd"]
+let usual: Set<String> = isVendored ? [] : ["Admin", "Etcd"]
 /// A package is fetched only if one of its uses is unconditional or has its trait.
-let admin = TargetDependencyCondition.when(traits: ["Admin"])
-let etcd = TargetDependencyCondition.when(traits: ["Etcd"])
+let admin = isVendored ? nil : TargetDependencyCondition.when(traits: ["Admin"])
+let etcd = isVendored ? nil : TargetDependencyCondition.when(traits: ["Etcd"])
 
 let package = Package(
     name: "swift-process-hub",
@@ -112,7 +115,10 @@ let package = Package(
                 .product(name: "GRDB", package: "GRDB.swift", condition: .when(traits: ["SQLite"])),
             ],
             swiftSettings: settings),
-        .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"]), .brew(["libpq"])]),
+        // SwiftPM searches the folders of these formulae. It needs OpenSSL's too, which libpq's pkg-config file names.
+        .systemLibrary(
+            name: "CPostgres", pkgConfig: "libpq",
+            providers: [.apt(["libpq-dev"]), .brew(["libpq", "openssl@4", "pkgconf"])]),
         .target(
             name: "HubPostgres",
             dependencies: ["HubCore", "HubStores", .target(name: "CPostgres", condition: .when(traits: ["Postgres"]))],
@@ -398,3 +404,13 @@ let package = Package(
             packageAccess: false),
     ]
 )
+
+if isVendored {
+    // The copy has only the libraries and phub.
+    let absent = ["HubSimulator", "phub-sim", "phub-demo", "GenerateDocumentation"]
+    package.products.removeAll { absent.contains($0.name) }
+    package.targets.removeAll { absent.contains($0.name) || $0.isTest || $0.path?.hasPrefix("Tests/") == true }
+    // SwiftPM passes several traits to the compiler in a varying order, and then compiles the whole package again. So
+    // the usual ones are always on here, which leaves a project with Postgres alone.
+    for target in package.targets { target.swiftSettings? += [.define("Admin"), .define("Etcd")] }
+}

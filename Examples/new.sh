@@ -16,9 +16,19 @@ edit() { sed "$2" "$1" > "$1.new" && mv "$1.new" "$1"; }
 copy_library() {
     rm -rf "$library.new"
     mkdir -p "$library.new"
-    cp -R "$clone"/{Package.swift,Plugins,Sources,Tests,LICENSE.txt,UPGRADING.md} "$library.new"
+    cp -R "$clone"/{Package.swift,Sources,LICENSE.txt,CHANGELOG.md,UPGRADING.md} "$library.new"
+    rm -r "$library.new"/Sources/{HubSimulator,phub-sim,phub-demo}
+    edit "$library.new/Package.swift" 's/isVendored = false/isVendored = true/'
     rm -rf "$library"
     mv "$library.new" "$library"
+}
+# Homebrew keeps libpq out of pkg-config's sight. On macOS, SwiftPM also searches the formulae in Package.swift.
+has_libpq() {
+    local formula path=${PKG_CONFIG_PATH:-}
+    if [ "$(uname)" = Darwin ] && command -v brew > /dev/null; then
+        for formula in libpq openssl@4; do path=${path:+$path:}$(brew --prefix)/opt/$formula/lib/pkgconfig; done
+    fi
+    PKG_CONFIG_PATH=$path pkg-config --exists libpq 2> /dev/null
 }
 
 case $#:${1:-} in
@@ -56,8 +66,10 @@ edit Package.swift "s|name: \"swift-process-hub\", path: \"../..\"|path: \"$libr
 copy_library
 (umask 077 && printf 'DATABASE_PASSWORD=%s\nPHUB_SECRET=%s\n' "$(secret)" "$(secret)" > .env)
 
-if ! pkg-config --exists libpq 2> /dev/null; then
+if ! has_libpq; then
     edit Package.swift 's/hasLibpq = true/hasLibpq = false/'
-    echo "libpq was not found. To use PostgreSQL outside Docker, install it and set hasLibpq in Package.swift."
+    echo "libpq was not found. To use PostgreSQL outside Docker, install it and set hasLibpq in Package.swift:"
+    echo "    apt-get install libpq-dev pkg-config   # Debian and Ubuntu"
+    echo "    brew install libpq pkgconf             # macOS"
 fi
 printf 'Made %s. Run it, and open http://127.0.0.1:8080:\n\n    cd %q && swift run %s\n' "$name" "$folder" "$name"

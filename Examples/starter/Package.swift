@@ -3,7 +3,8 @@
 
 import PackageDescription
 
-// PostgreSQL needs its C library: libpq-dev on Debian, libpq in Homebrew. The Dockerfile always builds with it.
+// PostgreSQL needs its C library: libpq-dev and pkg-config on Debian, libpq and pkgconf in Homebrew.
+// The Dockerfile always builds with it.
 let hasLibpq = true
 let usesPostgres = hasLibpq || Context.environment["WITH_POSTGRES"] == "1"
 

@@ -33,7 +33,12 @@ struct StarterTests {
         #expect(try await new(folder).output.contains("is not empty"))
         #expect(try await new("--update", folder).status == 0)
         #expect(try text(".env") == secrets)
-        #expect(try text("Vendor/swift-process-hub/Package.swift") == Repository.text(of: "Package.swift"))
+        #expect(try text("Vendor/swift-process-hub/Package.swift").contains("let isVendored = true"))
+        func has(_ path: String) -> Bool {
+            FileManager.default.fileExists(atPath: "\(folder)/Vendor/swift-process-hub/\(path)")
+        }
+        #expect(has("Sources/phub") && has("Sources/ProcessHub/ProcessHub.docc"))
+        #expect(!has("Tests") && !has("Sources/HubSimulator"))
     }
 
     @Test("an image has the libraries of a gateway", arguments: ["Dockerfile", "Examples/starter/Dockerfile"])
