@@ -5,6 +5,17 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# SwiftPM passes the traits to the compiler in the order of a set, and compiles our modules again if that changes.
+export SWIFT_DETERMINISTIC_HASHING=1
+
+# Only the native build system takes the options below. Swift Build plans an output for each file, which a whole module
+# does not write. The default depends on the toolchain, so tell the two apart by where they put their products.
+products=$(swift build --show-bin-path "$@")
+case $products in
+    */debug | */release) ;;
+    *) exec swift build "$@" ;;
+esac
+
 options=(-debug-info-format none)
 for flag in -wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo -index-ignore-system-modules; do
     options+=(-Xswiftc "$flag")
@@ -26,6 +37,5 @@ if [ "$(uname)" = Linux ]; then
         options+=(-Xcxx -include-pch -Xcxx "$headers/all.pch")
 fi
 
-# SwiftPM passes the traits to the compiler in the order of a set, and compiles our modules again if that changes.
-SWIFT_DETERMINISTIC_HASHING=1 swift build "${options[@]}" "$@" 2>&1 |
+swift build "${options[@]}" "$@" 2>&1 |
     grep --line-buffered -v '^remark: Incremental compilation has been disabled'
