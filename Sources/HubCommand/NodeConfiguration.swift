@@ -98,7 +98,7 @@ extension NodeConfiguration {
         do {
             value = try JSONSerialization.jsonObject(with: data, options: .fragmentsAllowed)
         } catch {
-            throw fault(error, in: data)
+            throw syntaxFault(in: data)
         }
         guard let object = value as? [String: Any] else { throw Fault(description: "expected a JSON object") }
         let known = Set(CodingKeys.allCases.map(\.rawValue))
@@ -121,15 +121,13 @@ extension NodeConfiguration {
     }
 
     /// Describes a JSON syntax error, with its line number.
-    private static func fault(_ error: any Error, in data: Data) -> Fault {
+    private static func syntaxFault(in data: Data) -> Fault {
         let text = Array(data)
         let end = text.lastIndex { !" \t\r\n".utf8.contains($0) }
         guard let end else { return Fault(description: "the file is empty") }
-        // The parser's message ends with the offset, unless the input was truncated.
-        let note = (error as NSError).userInfo["NSDebugDescription"] as? String
-        let place = (note?.split(separator: " ").last?.prefix(while: \.isNumber)).flatMap { Int($0) }
-        let line = text.prefix(place ?? end).count { $0 == UInt8(ascii: "\n") } + 1
-        guard let place else { return Fault(description: "line \(line): unexpected end of file") }
+        guard let place = StateJSON.offsetOfMistake(in: text) else { return Fault(description: "invalid JSON") }
+        let line = text.prefix(min(place, end)).count { $0 == UInt8(ascii: "\n") } + 1
+        guard place <= end else { return Fault(description: "line \(line): unexpected end of file") }
         let isComment = ["//", "/*", "#"].contains { text.dropFirst(place).starts(with: $0.utf8) }
         return Fault(description: "line \(line): \(isComment ? "JSON does not allow comments" : "invalid JSON")")
     }

@@ -46,6 +46,7 @@ struct NodeConfigurationTests {
             ("", "empty"), ("\n \r\n", "empty"), ("[]", "expected a JSON object"), ("\u{0}\u{1}", "line 1"),
             ("{\"name\": \"a\",\n \"zone\"\n", "line 2: unexpected end of file"),
             ("{\n  // ours\n}", "line 2: JSON does not allow comments"), ("{\n\n\"name\": a}", "line 3: invalid JSON"),
+            ("{}\n}", "line 2: invalid JSON"), ("{\"zone\": \"ééé\"\r\n\"name\": \"a\"}", "line 2: invalid JSON"),
             (#"{"nmae": "a"}"#, "nmae"), (#"{"name": 7}"#, "name"), (#"{"seeds": "h:1"}"#, "seeds"),
             (#"{"weight": "much"}"#, "weight"), (#"{"labels": {"k": 1}}"#, "labels.k"), (#"{"seeds": [1]}"#, "seeds"),
         ])

@@ -33,10 +33,17 @@ extension StateJSON {
         } catch DecodingError.dataCorrupted(let context) where context.codingPath.isEmpty {
             // Foundation reports 1.5 for an Int as malformed JSON, without a coding path.
             let number = "a number does not fit its type, such as a fraction or too large a number"
-            throw Self.fault(context.debugDescription.contains("valid JSON") ? number : context.debugDescription)
+            throw Self.fault(Self.isAboutNumber(context) ? number : context.debugDescription)
         } catch {
             throw Self.fault((error as? DecodingError)?.words ?? "the state's type refuses it: \(error)")
         }
+    }
+
+    /// Compares the error with one that a fraction causes, because Foundation's words may differ between platforms.
+    private static func isAboutNumber(_ context: DecodingError.Context) -> Bool {
+        let sample = Result { try JSONDecoder().decode(Int.self, from: Data("1.5".utf8)) }
+        guard case .failure(DecodingError.dataCorrupted(let known)) = sample else { return false }
+        return known.debugDescription == context.debugDescription
     }
 
     fileprivate init(number: some BinaryFloatingPoint) {

@@ -20,6 +20,14 @@ package enum StateJSON: Hashable, Sendable {
         guard parser.peek() == nil else { throw parser.fault("text follows the value") }
     }
 
+    /// The offset of the first byte that is not valid JSON, which is the count if the text ends too early. Foundation
+    /// tells it only in words, and those differ between platforms.
+    package static func offsetOfMistake(in bytes: [UInt8]) -> Int? {
+        var parser = Parser(bytes: bytes)
+        let isValid = (try? parser.value(depth: 0)) != nil && parser.peek() == nil
+        return isValid ? nil : parser.place
+    }
+
     /// On one line, with sorted keys.
     package var text: String { text(after: "", step: "") }
     package var indentedText: String { text(after: "\n", step: "  ") }
