@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Foundation
+internal import TestSupport
 
 /// A directory that goes with the test.
 final class TestFolder: Sendable {
     let path = FileManager.default.temporaryDirectory.appending(path: "store-\(UUID().uuidString)")
         .path(percentEncoded: false)
+
+    /// The tests of stores all run at once, and may begin before any live test has raised the limit.
+    init() { _ = OpenFiles.isRaised }
 
     deinit { try? FileManager.default.removeItem(atPath: path) }
 
