@@ -25,7 +25,7 @@ final class HubEffectHandler: Sendable {
     /// Whether some member may run entities that only it lists.
     let hasUnlisted = Atomic(false)
     /// Whether children are being redistributed.
-    let isLocked = Atomic(false)
+    let isRedistributing = Atomic(false)
     /// Opens when every child has moved or stopped. See `drainResult`.
     let drained = Latch()
     let drainResult = Mutex<(moved: Int, left: [ChildID])>((0, []))
@@ -249,26 +249,14 @@ extension HubEffectHandler {
             storage?.noteSleepers()
             durability.recorded()
         case .sizeChanged(let size): durability.post(.sizeChanged(size))
-        case .locked(let isLocked): self.isLocked.store(isLocked, ordering: .relaxed)
+        case .locked(let isLocked): isRedistributing.store(isLocked, ordering: .relaxed)
         case .informed(let isInformed):
             self.isInformed.store(isInformed, ordering: .releasing)
             guard isInformed else { return }
             ready.open()
             calls.sender.informed(of: hub)
             records.informed()
-        case .quorumChanged(let hasQuorum, let members, let size):
-            isPartitioned.store(!hasQuorum, ordering: .relaxed)
-            durability.post(.quorumChanged(hasQuorum))
-            if !hasQuorum {
-                for instance in instances.all where instance.owner === owner { instance.post(.quorumLost) }
-            }
-            let metadata: Logger.Metadata = ["members": "\(members)", "of": "\(size)"]
-            if hasQuorum {
-                logger.notice("this side of the cluster has quorum: processes run", metadata: metadata)
-            } else {
-                logger.warning(
-                    "this side of the cluster has no quorum: starts and calls are refused", metadata: metadata)
-            }
+        case .quorumChanged(let hasQuorum, let members, let size): quorumChanged(hasQuorum, members: members, of: size)
         case .quarantined(let child, let failures):
             logger.error(
                 "a child keeps failing",
@@ -302,6 +290,21 @@ extension HubEffectHandler {
 }
 
 extension HubEffectHandler {
+    private func quorumChanged(_ hasQuorum: Bool, members: Int, of size: Int) {
+        isPartitioned.store(!hasQuorum, ordering: .relaxed)
+        durability.post(.quorumChanged(hasQuorum))
+        if !hasQuorum {
+            for instance in instances.all where instance.owner === owner { instance.post(.quorumLost) }
+        }
+        let metadata: Logger.Metadata = ["members": "\(members)", "of": "\(size)"]
+        if hasQuorum {
+            logger.notice("this side of the cluster has quorum: processes run", metadata: metadata)
+        } else {
+            logger.warning(
+                "this side of the cluster has no quorum: starts and calls are refused", metadata: metadata)
+        }
+    }
+
     private func perform(_ note: SavingNote) {
         switch note {
         case .storeAway(let isAway): durability.post(.storeAway(isAway))

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Format 2", .live)
 struct Format2Tests {
-    private let kept = KeptStores("Written-3a0ba655")
+    private let kept = KeptStores("Format2")
 
     @Test("a released directory keeps its timers, keys, sends, events and journals")
     func directory() async throws { try await kept.directory { try await check($0, $1, firstEvent: "5ej8rkob-1") } }
@@ -33,7 +33,7 @@ struct Format2Tests {
         let author = try hub.process("author", as: Chronicle.self)
         let lines: [String] = ["title"] + Chronicle.pages + ["first", "second"]
         #expect(try await author.changes() > 0, "the journal is replayed")
-        #expect(hub.tagged("kept").count == 1)
+        #expect(hub.knownChildren(tagged: "kept").count == 1)
 
         let answer = try await withIdempotencyKey("key") { try await author.announce("first") }
         #expect(answer == lines.count - 1)
