@@ -200,7 +200,12 @@ extension Gateway.Processes {
         do {
             let age = call.born.map { Date().timeIntervalSince1970 - Double($0) / 1_000 } ?? 0
             let output = try await gateway.hub.withRequest(to: process.id, of: Kind.kind, age: .seconds(age)) {
-                try await withCallDeadline(GatewayLimits.requestTime) { try await run(process, input) }
+                try await withCallDeadline(GatewayLimits.requestTime) {
+                    guard gateway.hub.namesOrigins || (Kind.self as? any Entity.Type)?.history != nil else {
+                        return try await run(process, input)
+                    }
+                    return try await withHistoryUser(caller.user.id.description) { try await run(process, input) }
+                }
             }
             return try JSONObject.answer(with: output)
         } catch let error where Self.lists(type(of: error)) {

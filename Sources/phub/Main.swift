@@ -36,7 +36,8 @@ struct Phub: AsyncParsableCommand {
             CommandGroup(
                 name: "State",
                 subcommands: [
-                    StateCommand.self, EditCommand.self, BackupCommand.self, RestoreCommand.self, SetAsideCommand.self,
+                    StateCommand.self, HistoryCommand.self, EditCommand.self, RevertCommand.self, BackupCommand.self,
+                    RestoreCommand.self, SetAsideCommand.self,
                 ]),
             CommandGroup(name: "Try and test", subcommands: [DemoCommand.self, DevCommand.self]),
         ])

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Foundation
+package import Foundation
 package import ProcessHub
 
 // The bodies that tell an operator what is wrong. Times are ISO 8601.
@@ -98,7 +98,7 @@ package enum ShownTime {
 
     static var now: String { Date.now.formatted(style) }
 
-    static func text(_ milliseconds: Int64) -> String {
+    package static func text(_ milliseconds: Int64) -> String {
         // The half makes up for the formatter, which cuts off.
         Date(timeIntervalSince1970: (Double(milliseconds) + 0.5) / 1_000).formatted(style)
     }
@@ -107,7 +107,7 @@ package enum ShownTime {
         date(text).flatMap { Int64(exactly: ($0.timeIntervalSince1970 * 1_000).rounded()) }
     }
 
-    static func date(_ text: String) -> Date? {
+    package static func date(_ text: String) -> Date? {
         (try? style.parse(text)) ?? (try? Date.ISO8601FormatStyle().parse(text))
     }
 

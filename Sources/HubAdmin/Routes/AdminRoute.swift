@@ -3,6 +3,7 @@
 internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
+internal import ProcessHub
 
 /// An endpoint of the API.
 struct AdminRoute: Sendable {
@@ -61,7 +62,9 @@ extension [AdminRoute] {
                         .forbidden, "missingRight",
                         "\(route.method) \(route.path) needs \(needed); this one has only `\(grant.options)`")
                 }
-                return try await route.answer(try AdminRequest(request, context, of: route))
+                let request = try AdminRequest(request, context, of: route)
+                if route.method == .get { return try await route.answer(request) }
+                return try await withHistoryOperator(request.tokenLabel) { try await route.answer(request) }
             }
             if route.isOpen {
                 router.on(RouterPath(route.path), method: route.method, use: answer)

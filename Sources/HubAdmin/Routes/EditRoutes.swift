@@ -29,8 +29,9 @@ struct EditRoutes: Sendable {
     private func edit(_ request: AdminRequest) async throws -> Response {
         let isPreview = try request.choice("preview", ["false", "true"])
         let body = try await request.data()
-        let (hub, kind) = try await entity(of: request)
-        let edit = try Self.edit(in: body)
+        let parsed = Result { try Self.edit(in: body) }
+        let (hub, kind) = try await entity(of: request, mayBeStopped: (try? parsed.get())?.asOf != nil)
+        let edit = try parsed.get()
         let id = try request.id()
         if isPreview { return .json(EditAnswer(try await hub.edit(id, of: kind, edit, isPreview: true))) }
         guard edit.revision != nil else {
@@ -46,21 +47,21 @@ struct EditRoutes: Sendable {
     }
 
     /// The entity must exist, so that a mistyped key makes no new one.
-    private func entity(of request: AdminRequest) async throws -> (Hub, ProcessKind) {
-        func check(_ kind: String) throws {
-            guard let grant = request.grant else { return try request.checkFullAccess() }
-            guard grant.allows(editing: kind) else { throw AdminFault.lacking("--edit \(kind)", to: "edit this state") }
+    private func entity(of request: AdminRequest, mayBeStopped: Bool = false) async throws -> (Hub, ProcessKind) {
+        try request.checkMayEdit(request.id().entityName?.kind.rawValue ?? "*")
+        if mayBeStopped, let kind = try request.id().entityName?.kind {
+            let found = try hubs.hub(running: kind.rawValue, named: request.hub())
+            if found.1 == kind { return found }
         }
-        try check(request.id().entityName?.kind.rawValue ?? "*")
         let (hub, process) = try await hubs.findAwakeOrAsleep(request.id(), in: request.hub())
-        try check(process.kind)
+        try request.checkMayEdit(process.kind)
         return (hub, ProcessKind(process.kind))
     }
 
     private static func edit(in body: Data) throws -> StateEdit {
         guard let text = ThisProgram.text(ofSaved: body), case .object(let fields) = try StateJSON(parsing: text.utf8)
         else { throw AdminFault.bad("the body must be a JSON object") }
-        let keys = ["revision", "state", "set"]
+        let keys = ["revision", "state", "set", "asOf"]
         if let stranger = Set(fields.keys).subtracting(keys).min() {
             throw AdminFault.bad("unknown key \"\(stranger.prefix(64))\"; \(validKeys(keys))")
         }
@@ -70,16 +71,37 @@ struct EditRoutes: Sendable {
         case nil: break
         default: throw AdminFault.bad("\"revision\" must be a string")
         }
-        switch (fields["state"], fields["set"]) {
-        case (let state?, nil): edit.values = ["": state.text]
-        case (nil, .object(let values)): edit.values = values.mapValues(\.text)
-        default: throw AdminFault.bad("the body needs either \"state\", or \"set\" with an object of paths and values")
+        switch (fields["state"], fields["set"], fields["asOf"]) {
+        case (let state?, nil, nil): edit.values = ["": state.text]
+        case (nil, .object(let values), nil): edit.values = values.mapValues(\.text)
+        case (nil, nil, .string(let text)): edit.goBack(to: try time(text))
+        default:
+            throw AdminFault.bad(
+                "the body needs either \"state\", or \"set\" with an object of paths and values, or \"asOf\"")
         }
         return edit
+    }
+
+    /// The name of an entry, or a time. That includes its last millisecond, since entries are shown with no more digits.
+    private static func time(_ text: String) throws -> UInt64 {
+        if let entry = UInt64(text) { return entry }
+        guard let time = ShownTime.milliseconds(text), (0..<Int64.max / 1_000_000).contains(time) else {
+            throw AdminFault.bad("\"asOf\" must be an entry of the history, or a time such as 2030-01-31T12:00:00Z")
+        }
+        return UInt64(time) * 1_000_000 + 999_999
     }
 }
 
 extension AdminRequest {
+    /// What logs and histories call the request's token.
+    var tokenLabel: String { grant == nil ? "(full access)" : tokenName }
+
+    /// The right to edit a kind's states includes that to see them.
+    func checkMayEdit(_ kind: String, to deed: String = "edit this state") throws {
+        guard let grant else { return try checkFullAccess() }
+        guard grant.allows(editing: kind) else { throw AdminFault.lacking("--edit \(kind)", to: deed) }
+    }
+
     /// Logs who changes a state, but none of its values. The first line is there even if this node crashes meanwhile.
     func logging<Value>(
         _ deed: String, of id: ChildID, in hub: Hub, _ body: (inout Logger) async throws -> Value
@@ -87,7 +109,7 @@ extension AdminRequest {
         var log = hub.node.log
         log.logLevel = min(log.logLevel, .notice)
         log[metadataKey: "process"] = "\("\(hub.id)/\(id)".escaped)"
-        log[metadataKey: "token"] = "\(grant == nil ? "(full access)" : tokenName)"
+        log[metadataKey: "token"] = "\(tokenLabel)"
         log.notice("\(deed) begins")
         do {
             let value = try await body(&log)

@@ -28,7 +28,7 @@ package struct ChapterID: Hashable, Sendable {
         bases(of: release) + "\(kind.rawValue):".cut(toBytes: 128)
     }
 
-    package static func isBase(_ record: HistoryRecord) -> Bool { record.name.rawValue.hasPrefix("b") }
+    static func isEntry(_ record: HistoryRecord) -> Bool { record.name.rawValue.utf8.first == UInt8(ascii: "e") }
 
     private static func bases(of release: String) -> String { "b" + StoredForm.hex(XXHash64.hash(release)) }
     private static func name(_ child: ChildID) -> String { StoredForm.short(child.rawValue) + "\t" }

@@ -12,19 +12,20 @@ package struct HistorySweep: Sendable {
 
     package init() {}
 
-    /// Whether to delete a chapter. If so, all older ones of its entity go too.
+    /// Whether to delete a chapter, together with all older ones of its entity.
     ///
     /// - Parameter keptFor: the `history` of its kind in the running release, if that has one.
-    package mutating func deletes(_ summary: ChapterSummary, keptFor: Duration?, at wall: WallTime) -> Bool {
+    package mutating func cuts(at summary: ChapterSummary, keptFor: Duration?, at wall: WallTime) -> Bool {
         if summary.id.child != child {
             self = HistorySweep()
             child = summary.id.child
         }
+        if hasCut { return false }
         count += 1
         bytes += summary.byteCount
         let lastEntry = WallTime(clamping: summary.id.start).later(by: summary.keptFor / HistoryLimits.chaptersInTime)
         let isExpired = lastEntry.later(by: keptFor ?? summary.keptFor) < wall
-        if isExpired || (count > 2 && bytes > HistoryLimits.entityBytes) { hasCut = true }
+        hasCut = isExpired || (count > 2 && bytes > HistoryLimits.entityBytes)
         return hasCut
     }
 

@@ -77,7 +77,8 @@ package struct HistoryWriter: Sendable {
     /// Adds an entry if the state has changed.
     package mutating func took(_ new: PastState, at wall: WallTime) {
         defer { calls = [] }
-        guard let old = state, old != new else { return }
+        guard let old = state else { return adopt(nil, taken: new, stored: nil, exists: true) }
+        if old == new { return }
         if isBehind, let (change, before) = last { return extend(change, from: before, to: new, at: wall) }
         let difference = ByteDifference.between(old.bytes, new.bytes)
         makeRoom(for: difference.count, at: wall)
@@ -177,5 +178,16 @@ package struct HistoryWriter: Sendable {
         end.room = max(0, end.room - (unsaved.last?.value.count ?? 0) - HistoryLimits.entryOverhead)
         end.digest = change.after
         state = new ?? state
+    }
+}
+
+extension TransactionRow {
+    /// Takes out the records that begin a chapter, if the row might not fit into a call with them. They show nothing of
+    /// the transaction, so they can be written before it.
+    package mutating func takeLargeChapterStart() -> [HistoryRecord] {
+        let start = history.filter { !ChapterID.isEntry($0) }
+        guard start.contains(where: { $0.value.count > HistoryLimits.baseInRowBytes }) else { return [] }
+        history = history.filter(ChapterID.isEntry)
+        return start
     }
 }

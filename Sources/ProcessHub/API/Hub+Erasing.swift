@@ -88,6 +88,7 @@ extension Hub {
             _ = await runtime.calls.deadlines.within(min(time, Limits.pauseLimit)) {
                 try await self.runtime.askMembers(StoreInquiry(.discardAside, about: [child]))
             }
+            try await runtime.storedHistory?.erase(child)
             guard let sharedStore else { break }
             // A read also sees the tombstones that this node has yet to write.
             try await runtime.untilWritten([child])

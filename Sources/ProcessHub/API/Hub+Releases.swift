@@ -37,6 +37,8 @@ extension Hub {
         let hub = try Hub(id, on: node) { configuration in
             try configure(&configuration)
             store = try configuration.store.take()?.store(for: cluster)
+            // The hub never runs, but it refuses a history without such a store.
+            if store is any Committing { configuration.store = MemoryStore() }
         }
         guard let store else { throw HubError(.invalidConfiguration, "hub \(id) has no store", outcome: .notExecuted) }
         let report: ReleaseReport

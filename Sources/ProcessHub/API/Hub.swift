@@ -42,6 +42,7 @@ public final class Hub: Sendable {
         configuration.store = try configuration.store?.store(for: node.clusterName)
         var kinds: Set<ProcessKind> = []
         for type in configuration.processes { kinds.insert(try node.calls.kinds.register(type).kind) }
+        try HubRuntime.checkHistories(of: kinds.compactMap(node.calls.kinds.plan(of:)), in: configuration.store)
         let systemProcesses = try [node.calls.kinds.register(Heir.self), node.calls.kinds.register(DeadLetterBox.self)]
         if !kinds.isEmpty { kinds.formUnion(systemProcesses.map(\.kind)) }
         self.id = id
@@ -50,6 +51,7 @@ public final class Hub: Sendable {
         runtime = HubRuntime(
             id, configuration, kinds: kinds, instances: node.instances, clock: node.components.clock(of: id),
             distance: MembershipSettings.distance(roundTrip: node.network.roundTrip))
+        runtime.keepHistories(under: node.traits.labels["version"] ?? "")
         try runtime.hooks.add(
             configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
                 + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)

@@ -2,6 +2,7 @@
 
 internal import HubCore
 internal import HubWire
+internal import Instrumentation
 internal import Synchronization
 
 // Calls that a process's record knows of: those with a key, sends, timers, and the first call of a subscription.
@@ -123,7 +124,7 @@ extension CallSender {
         if let start { id = ProcessID(id, origin: ChildOrigin(start)) }
         frame.bound(at: end)
         do {
-            let result = try await call.withValues {
+            let result = try await call.withValues(by: ServiceContext.current?[CallOrigin.Key.self]) {
                 try await callOrRecall(id, method(call.method, of: receiver.kind), call.arguments, frame, once)
             }
             return once.wantsAnswer ? .answered(result) : .committed

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 internal import Logging
 internal import Synchronization
 
@@ -38,7 +39,9 @@ extension CallServer {
         // A standby only reads, and takes new states meanwhile.
         guard instance.role == .active else { return try await body() }
         guard let entity = instance.kind.entity else { return try await check(method, of: instance, body) }
-        guard try await entity.beginCall(instance.actor) else {
+        let isOutermost = try await entity.beginCall(instance.actor)
+        if entity.history != nil, let method { instance.info.entity?.note(call: method.name) }
+        guard isOutermost else {
             defer { instance.info.entity?.callBackEnded() }
             return try await body()
         }
@@ -83,7 +86,10 @@ extension CallServer {
     func supervise<Value>(_ turn: LocalTurn, _ body: () async throws -> Value?) async throws -> Value? {
         var value: Value?
         do {
-            try await supervise(nil, of: turn.instance) { value = try await body() }
+            try await supervise(nil, of: turn.instance) {
+                turn.instance.info.entity?.note(call: "(withLocal)")
+                value = try await body()
+            }
         } catch let refused as CallRefused {
             throw refused.error
         }
@@ -96,7 +102,9 @@ extension CallServer {
         let hasExpired = instance.info.record?.state.withLock {
             $0.agenda.hasExpired(after: expiry, at: wall, doubt: doubt)
         }
-        if hasExpired == true { instance.info.requestStop(always: true) }
+        guard hasExpired == true else { return }
+        instance.info.entity?.history?.stopper.withLock { $0 = CallOrigin(.timer, name: "expiry") }
+        instance.info.requestStop(always: true)
     }
 
     /// Warns if a read changes the state.

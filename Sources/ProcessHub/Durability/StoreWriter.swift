@@ -79,6 +79,8 @@ final class StoreWriter: Sendable {
     private let directory: DirectoryStore?
     private let hub: HubID
     private let marksHub: HubID
+    private let historyHub: HubID
+    private let table: ReadTable
     private let meters: Meters
     private let showUnsaved: @Sendable (Int) -> Void
     private let deadlines: Deadlines
@@ -98,6 +100,8 @@ final class StoreWriter: Sendable {
         self.store = store
         (readingStore, directory) = (store as? any ReadingInWrites, store as? DirectoryStore)
         (self.hub, marksHub) = (hub, StoredForm.marks(of: hub))
+        historyHub = StoredForm.histories(of: hub)
+        table = calls.table
         self.logger = logger
         self.patience = patience
         let writes = readingStore == nil ? Int.max : Limits.writesPerMark
@@ -181,7 +185,12 @@ final class StoreWriter: Sendable {
     func record(_ write: StoreWrite) -> StoredRecord {
         var record = StoredRecord(key: StoredRecord.Key(write.key, of: hub), version: write.version, value: write.value)
         record.fields = write.fields
+        record.companions = write.history.map { self.record($0, version: write.version) }
         return record
+    }
+
+    func record(_ entry: HistoryRecord, version: [UInt8]) -> StoredRecord {
+        StoredRecord(key: .init(hub: historyHub, part: .child, child: entry.name), version: version, value: entry.value)
     }
 
     /// Calls `done` once all records queued so far are written, or with the reason if a write fails.
@@ -367,6 +376,7 @@ final class StoreWriter: Sendable {
     ) -> StoreOutcome {
         if let fault { log(fault) }
         lists?.changed(changes(in: batch, receipt))
+        for write in batch where !write.history.isEmpty && fault == nil { confirmHistory(in: write, receipt) }
         let (outcome, wasFailing, sweeps) = state.withLock { state in
             if fault != nil || !state.oversized.isEmpty {
                 for case .child(let child) in batch.map(\.key) {
@@ -392,6 +402,15 @@ final class StoreWriter: Sendable {
         // The task ends after one pass, or when the store fails. What it misses only takes space.
         if !sweeps.isEmpty { Task.detached { for sweep in sweeps { await self.perform(sweep) } } }
         return outcome
+    }
+
+    private func confirmHistory(in write: StoreWrite, _ receipt: Receipt) {
+        guard case .state(let child) = write.key, let last = write.history.last,
+            !receipt.refused.contains(StoredRecord.Key(write.key, of: hub)),
+            let instance = table.instance(ProcessID(hub: hub, child: child)),
+            write.version.starts(with: instance.epoch.bytes)
+        else { return }
+        instance.info.entity?.history?.writer.withLock { $0?.saved(through: last.serial) }
     }
 
     private func changes(in batch: [StoreWrite], _ receipt: Receipt) -> [(ChildID, ChangeHint.Fields)] {

@@ -62,6 +62,18 @@ struct EntityReader<E: Entity>: Sendable {
         return isUnwatched && fresh.flatMap(codec.comparable) == codec.comparable(state) ? nil : state
     }
 
+    /// Decodes a state of an entity's history; `nil` if the running release cannot.
+    func state(_ past: PastState, of id: ChildID) async -> GrownValue<E.State>? {
+        let ban = runtime.calls.bans.ban(of: ProcessID(hub: runtime.id, child: id), plan.kind)
+        if ban?.last.site == .querying { return nil }
+        let code = ProcessCode(.querying, of: id, plan.kind, owner: runtime.handler.owner, on: runtime.instances)
+        return try? await code.run {
+            let releases = runtime.environment.releases
+            return try E.grow(
+                (past.version, past.bytes), to: await fresh(id), after: releases, with: runtime.calls.stateCodec)
+        }
+    }
+
     /// The initializer runs once for all queries of a hub on a node.
     private func fresh(_ id: ChildID) async -> E.State? {
         if let known = runtime.state.withLock({ $0.freshStates[ObjectIdentifier(E.self)] }) { return known as? E.State }

@@ -128,7 +128,9 @@ extension HubRuntime {
         case .pin, .free: try answer(pin: question)
         case .restoreStatus: return [try await answer(restoreStatus: question.states.first)]
         case .discard: try await handler.records.discardSends { [ids = Set(ids)] in ids.isEmpty || ids.contains($0) }
-        case .discardAside: try await discardStatesSetAside(of: ids)
+        case .discardAside:
+            try await discardStatesSetAside(of: ids)
+            for id in ids where storage?.isShared == false { try await storedHistory?.erase(id) }
         case .answer, .failure: break
         }
         return []

@@ -16,6 +16,7 @@ extension HubRuntime {
         let tasks = [
             Task.detached { await self.lookRepeatedly() }, Task.detached { await self.sweepRepeatedly() },
             Task.detached { await self.tidyRepeatedly() }, Task.detached { await self.searchHintsRepeatedly() },
+            Task.detached { await self.sweepHistoriesRepeatedly() },
         ]
         let isOver = state.withLock { state in
             if !state.isOver { state.timerTasks = tasks }

@@ -78,8 +78,10 @@ extension Instances {
         let keys = LeftKeys(isAsked: leavesKeys, hasTransactions: instance.owner.transactions != nil)
         instance.info.record?.endReports(of: instance)
         instance.info.record?.state.withLock { $0.agenda.freeze(for: heir, leaving: keys) }
+        let history = (instance.stateOnly?.kind.flatMap(calls.kinds.plan(of:)) ?? instance.kind).entity?.history
         return await takeState(of: instance).flatMap { state in
-            Result { () throws(SealFault) in try state.withStopEntry(leaving: keys) }
+            let last = instance.endingHistory(in: state, keptFor: history, at: calls.wall)
+            return Result { () throws(SealFault) in try last.withStopEntry(leaving: keys) }
         }
     }
 

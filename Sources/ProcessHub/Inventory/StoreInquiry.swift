@@ -41,7 +41,7 @@ struct StoreInquiry: Sendable {
         case shapes = 32
         /// The processes of the kind in the id that the member knows. Those with a host have its epoch and its name.
         case entities = 40
-        /// Discard the states of these processes that were set aside.
+        /// Discard the states of these processes that were set aside, and their histories in a directory.
         case discardAside = 48
         case answer = 128
         /// The value of the only state is the reason.

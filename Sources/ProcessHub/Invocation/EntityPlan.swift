@@ -10,6 +10,7 @@ struct EntityPlan: Sendable {
 
     let idle: Duration?
     let expiry: Duration?
+    let history: Duration?
     /// Whether a copy of its state may share an object with it.
     let hasObjects: Bool
     let finishesWhenCancelled: Bool

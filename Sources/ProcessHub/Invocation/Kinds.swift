@@ -2,6 +2,7 @@
 
 internal import Distributed
 internal import HubCore
+internal import HubWire
 internal import Synchronization
 
 /// The process types that one node knows. Only they are ever decoded or executed.
@@ -19,6 +20,7 @@ final class Kinds: Sendable {
     /// Whether a type may take over the name of another, as when a test deploys a new version of a kind. References of
     /// both types then work.
     let allowsNamesakes = Atomic(false)
+    private let hasHistory = Atomic(false)
     /// Registers a kind first seen in a reference. Injected by the layer that defines `HubProcess`.
     private let onDemand: @Sendable (Kinds, any DistributedActor.Type) throws(HubError) -> Void
 
@@ -59,7 +61,16 @@ final class Kinds: Sendable {
                 "\(TypeText(known.type)) and \(TypeText(plan.type)) are both named \(plan.kind)",
                 outcome: .notExecuted)
         }
+        if known.entity?.history != nil { hasHistory.store(true, ordering: .relaxed) }
         return known
+    }
+
+    /// Whether any kind that this node runs or has called keeps a history.
+    var keepHistory: Bool { hasHistory.load(ordering: .relaxed) }
+
+    /// `nil` if no history could name it.
+    func origin(_ origin: HistoryCall.Origin, named name: @autoclosure () -> String) -> CallOrigin? {
+        keepHistory ? CallOrigin(origin.rawValue, name: name()) : nil
     }
 
     var all: [KindPlan] { state.withLock { Array($0.byType.values) } }

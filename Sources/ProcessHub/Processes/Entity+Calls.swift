@@ -10,6 +10,7 @@ extension Entity {
     func noteFresh() {
         id.info?.entity?.state.withLock { [fresh = separate(state)] in $0.fresh = fresh }
         if watchesFirstChange { id.info?.entity?.state.withLock { $0.mayBeBlank = true } }
+        beginHistory()
         settle()
     }
 
@@ -58,6 +59,7 @@ extension Entity {
             undo(call)
             throw error
         }
+        if let history = cell.history { note(call, in: history) }
         if call.hasRecorded || call.hasRow {
             cell.state.withLock {
                 $0.isUntouched = false

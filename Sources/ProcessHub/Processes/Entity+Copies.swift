@@ -75,10 +75,13 @@ extension Entity {
     }
 
     /// While a copy exists, no collection of the state can change without getting another address.
+    func stateIsIdentical(to copy: State) -> Bool {
+        withUnsafeBytes(of: state) { own in withUnsafeBytes(of: copy) { $0.elementsEqual(own) } }
+    }
+
     private func stateDiffers(from copy: State) -> Bool {
-        let own = state
-        if withUnsafeBytes(of: own, { own in withUnsafeBytes(of: copy) { $0.elementsEqual(own) } }) { return false }
+        if stateIsIdentical(to: copy) { return false }
         let codec = actorSystem.calls.stateCodec
-        return codec.comparable(copy) != codec.comparable(own)
+        return codec.comparable(copy) != codec.comparable(state)
     }
 }

@@ -31,14 +31,14 @@ extension Entity {
         }
         let old = try StateJSON(encoding: state)
         let revision = revision(of: old)
-        guard edit.revision ?? revision == revision else {
+        guard edit.fits(old, withRevision: revision) else {
             let why = "the state of \(id.child) has changed since it was read: read it again, and repeat the edit"
             throw HubError(.stale, why, outcome: .notExecuted)
         }
         let edited = try await state(after: edit, of: old, keeper)
         let new = try StateJSON(encoding: edited)
         var result = EditResult(revision: revision, difference: StateDifference(from: old, to: new))
-        if isPreview, edit.values.isEmpty { result.state = old.text }
+        if isPreview, edit.values.isEmpty, edit.asOf == nil { result.state = old.text }
         if isPreview || new == old { return result }
         result.setAside = try await replaceState(with: edited, of: instance, keeper)
         result.revision = self.revision(of: try StateJSON(encoding: state))
@@ -52,9 +52,15 @@ extension Entity {
 
     private func state(after edit: StateEdit, of old: StateJSON, _ keeper: any RecordKeeper) async throws -> State {
         let codec = actorSystem.calls.stateCodec
+        let releases = id.info?.environment?.releases
+        if let time = edit.asOf {
+            guard let past = try await id.info?.environment?.history.load()?.state(id.child, time) else {
+                throw StateJSON.fault("\(Self.kind) keeps no history")
+            }
+            return try Self.grow((past.version, past.bytes), to: freshState, after: releases, with: codec).value
+        }
         if let aside = edit.aside {
             let kept = try await keeper.state(setAsideAs: aside, of: id.child).state
-            let releases = id.info?.environment?.releases
             return try Self.grow((kept.stateVersion, kept.content), to: freshState, after: releases, with: codec).value
         }
         if edit.values.isEmpty { return state }
@@ -65,7 +71,7 @@ extension Entity {
         }
         var json = old
         for (path, value) in edit.values.sorted(by: { $0.key < $1.key }) {
-            try json.set(path, to: StateJSON(parsing: value.utf8))
+            try json.set(path, to: value.isEmpty ? nil : StateJSON(parsing: value.utf8))
         }
         let typed: State = try json.decoded(in: actorSystem)
         // What the next wake would read.

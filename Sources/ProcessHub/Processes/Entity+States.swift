@@ -25,7 +25,7 @@ extension Entity {
             isBlank
             ? HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), gate: gate)
             : try await snapshot(with: codec)
-        return completed(taken, isLeftOut: isBlank || isUnchanged)
+        return completed(taken, isLeftOut: isBlank || isUnchanged, historyTail())
     }
 
     /// The row of a transaction. The record stays as it is, and the call can still be undone.
@@ -53,16 +53,18 @@ extension Entity {
 
         let gate = GateCopy(epoch: .none, version: 0, since: .none)
         let isLeftOut = isUnchanged || stops
-        if let row = try writer.snapshot(with: gate, at: .zero) { return completed(row, isLeftOut: isLeftOut) }
+        let history = historyTail(committing: call)
+        if let row = try writer.snapshot(with: gate, at: .zero) { return completed(row, isLeftOut: isLeftOut, history) }
         let own = try await encodedState(with: codec)
-        return completed(try writer.snapshot(of: own, with: gate, at: .zero), isLeftOut: isLeftOut)
+        return completed(try writer.snapshot(of: own, with: gate, at: .zero), isLeftOut: isLeftOut, history)
     }
 
     /// Adds what a store keeps beside the state.
     ///
     /// - Parameter isLeftOut: whether queries must not find the entity.
-    private func completed(_ state: HandedState, isLeftOut: Bool) -> HandedState {
+    private func completed(_ state: HandedState, isLeftOut: Bool, _ history: HistoryTail?) -> HandedState {
         var taken = state
+        taken.history = history
         taken.fields = fieldRow(isUnchanged: isLeftOut)
         // It counts as overdue while users are present, so that a store wakes it if all nodes crash.
         if let info = id.info, info.entity?.presence != nil, let list = actorSystem.calls.presenceList(of: info) {

@@ -2,6 +2,7 @@
 
 public import Distributed
 public import HubCore
+internal import HubWire
 
 /// A process that always exists, keeps its `state` safe, and runs each call completely or not at all.
 ///
@@ -29,6 +30,10 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     /// removed up to an eighth of this time late.
     static var expiry: Duration? { get }
 
+    /// How long each change is remembered, with its calls, their origins and the release: from a minute to 100 years.
+    /// By default `nil`, for no history. See <doc:History>.
+    static var history: Duration? { get }
+
     /// The properties that ``State`` had in earlier releases, and whether each was dropped or renamed. Keep an entry for
     /// as long as an entity may sleep with that property. See <doc:NewReleases>.
     static var formerProperties: [FormerProperty] { get }
@@ -52,6 +57,8 @@ extension Entity {
     public static var idle: Duration? { Limits.entityIdle }
     /// By default, an entity never expires.
     public static var expiry: Duration? { nil }
+    /// By default, an entity keeps no history.
+    public static var history: Duration? { nil }
     /// By default empty.
     public static var formerProperties: [FormerProperty] { [] }
     /// By default empty.
@@ -92,6 +99,7 @@ extension Entity {
         try check(ChildID(kind.rawValue).entityName == nil, "the kind of an entity cannot have a colon, which ends it")
         try check(idle.map { $0 > .zero } ?? true, "idle must be positive")
         try check(expiry.map { $0 >= Limits.shortestExpiry } ?? true, "expiry must be at least a second")
+        try check(history.map(HistoryLimits.time.contains) ?? true, "history must be from a minute to 100 years")
         let properties = PropertyPaths.of(State.self)
         for former in formerProperties {
             try check(
@@ -109,7 +117,7 @@ extension Entity {
                 fallback: $0.presenceExecutor)
         }
         return EntityPlan(
-            idle: idle, expiry: expiry, hasObjects: !TypeLayout(State.self).objects.isEmpty,
+            idle: idle, expiry: expiry, history: history, hasObjects: !TypeLayout(State.self).objects.isEmpty,
             finishesWhenCancelled: finishesWhenCancelled, shape: StateShape(of: kind, properties: properties),
             fields: fields.isEmpty ? nil : table.set, fieldTable: table, presence: presence,
             edits: [editPlan(StateEdit.previewMethod), editPlan(StateEdit.method)],

@@ -236,6 +236,7 @@ extension Handover {
         if !contents.changes.isEmpty, let process = process as? any Journaled {
             try await process.replay(contents.changes, with: codec)
         }
+        if info.entity?.history != nil { await (process as? any Entity)?.adoptHistory(handed.history, contents) }
         guard handed.isRecord || !handed.initialTimers.isEmpty || info.record != nil else { return }
         let system = process.actorSystem
         let record = system.calls.server.record(of: info, system.plan(of: Self.self))

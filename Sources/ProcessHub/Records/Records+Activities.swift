@@ -203,7 +203,7 @@ extension Records {
         ) { json in
             self.changeSignals { $0.machine.report(json, in: attempt.stamp, of: holder.child) }
         }
-        let values = CallTrace(bytes: send.call.values).context
+        let values = send.call.context(with: calls.kinds.origin(.activity, named: "\(plan.name)"))
         let isTraced = environment.interceptors.contains { $0 is TracingInterceptor }
         let span = isTraced ? startSpan("process_hub activity \(plan.name)", context: values ?? .topLevel) : nil
         defer { span?.end() }

@@ -13,7 +13,9 @@ extension Records {
         defer { ended?() }
         let delivery = await deliveries.attempt(from: child, toHeir: send.receiver.kind == .heir) {
             if send.isActivity { return miss(send, of: child, record) }
-            return await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
+            return await withOrigin(calls.kinds.origin(.sender, named: (send.sender ?? child).rawValue)) {
+                await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
+            }
         }
         if case .missed(_, .unknown) = delivery, Clock.elapsed() >= end { log(cutOff: send, of: child) }
         let (wall, key) = (wall, ObjectIdentifier(record))

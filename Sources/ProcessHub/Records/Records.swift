@@ -301,7 +301,7 @@ extension Records {
             "\(timer.name)@\(timer.due)", in: instance.info, missedTicks: missedTicks)
         do {
             try await OnceCall.$current.withValue(call) {
-                try await timer.call.withValues {
+                try await timer.call.withValues(by: calls.kinds.origin(.timer, named: timer.name)) {
                     try await calls.server.invoke(method, on: instance, bytes: timer.call.arguments)
                 }
             }

@@ -52,12 +52,19 @@ final class Committer: Sendable {
         isReady.store(true, ordering: .relaxed)
     }
 
-    func row(_ copy: FoundCopy, of child: ChildID) throws(HubError) -> TransactionRow {
+    func row(_ copy: FoundCopy, of child: ChildID, by end: Instant) async throws(HubError) -> TransactionRow {
+        var row: TransactionRow
         do {
-            return try storage.writer.row(copy, of: child)
+            row = try storage.writer.row(copy, of: child)
         } catch {
             throw HubError(.unsavableState, "\(child): \(error)", outcome: .notExecuted)
         }
+        let early = row.takeLargeChapterStart().map { storage.writer.record($0, version: row.version) }
+        if early.isEmpty { return row }
+        let result = await deadlines.within(Clock.elapsed().duration(to: end)) { [store] in try await store.write(early)
+        }
+        if case .success? = result { return row }
+        throw HubError(.deadlineExceeded, "a transaction: the store does not answer", outcome: .notExecuted)
     }
 
     /// - Returns: `nil` if the rows are committed.
@@ -147,7 +154,7 @@ final class Committer: Sendable {
 
     private func write(_ batch: [CommitQueue.Entry]) async throws -> [Ticket: Outcome] {
         let groups = batch.map { entry in
-            entry.rows.flatMap { $0.writes(withFence: store.isShared) }.map(storage.writer.record)
+            entry.rows.flatMap { $0.writes(withFence: store.isShared) }.flatMap { storage.writer.record($0).group }
         }
         var outcomes: [Ticket: Outcome] = [:]
         for (entry, isWritten) in zip(batch, try await store.commit(groups)) {

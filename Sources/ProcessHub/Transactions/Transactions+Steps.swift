@@ -90,6 +90,7 @@ extension Transactions: TransactionHost {
             throw HubError(
                 .unknownMethod, "\(kind.kind) has no method \(kept.method) on \(name)", outcome: .notExecuted)
         }
+        instance.info.entity?.note(call: method.name)
         var hasRun = false
         do {
             try await calls.server.chain(around: method, of: instance, isCast: false).run {
@@ -120,7 +121,8 @@ extension Transactions: TransactionHost {
             throw HubError(.deadlineExceeded, why, outcome: .notExecuted)
         }
         try await showTest(copy, of: child, isCommitted: false)
-        switch try participant.pass(on: committer.row(copy, of: child), at: Clock.elapsed()) {
+        let row = try await committer.row(copy, of: child, by: end)
+        switch try participant.pass(on: row, at: Clock.elapsed()) {
         case .call(let step, let demand):
             held.withLock { $0.note(.entity(step.parts[0].child), of: child) }
             try await send(step, demand, as: &participant)

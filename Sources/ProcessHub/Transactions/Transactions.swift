@@ -50,7 +50,11 @@ final class Transactions: NodePart, Sendable {
                 let seed = UInt64(truncatingIfNeeded: Clock.elapsedNanoseconds())
                 let attempts = TransactionAttempts(step, hasKey: key != nil, deadline: deadline, seed: seed)
                 let demand = Demand(max(frame.urgency, key?.urgency ?? .new), since: Clock.elapsed(), until: deadline)
-                try await waiting.admit(step, demand, in: hub) { try await make(attempts, key, frame) }
+                try await waiting.admit(step, demand, in: hub) {
+                    try await withOrigin(calls.kinds.keepHistory ? .ofNewTransaction() : nil) {
+                        try await make(attempts, key, frame)
+                    }
+                }
             }
         }
     }

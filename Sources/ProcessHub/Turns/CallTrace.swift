@@ -4,7 +4,7 @@ internal import HubCore
 internal import HubWire
 internal import Instrumentation
 
-/// A caller's context on the wire: its ``CallValues``, and the headers injected by the program's instrument.
+/// A caller's context on the wire: its ``CallValues``, its origin, and the headers injected by the program's instrument.
 struct CallTrace: Sendable {
     /// Alternating names and values; empty without a context.
     var bytes: [UInt8] = []
@@ -16,6 +16,10 @@ struct CallTrace: Sendable {
         InstrumentationSystem.instrument.inject(context, into: &headers, using: Headers())
         var writer = ByteWriter()
         if let values = context[CallValues.Key.self] { writer.raw(CallTrace(values: values).bytes) }
+        if let origin = context[CallOrigin.Key.self] {
+            writer.text(CallOrigin.header)
+            writer.text(origin.text)
+        }
         for (name, value) in headers.sorted(by: { $0.value.utf8.count < $1.value.utf8.count }) {
             let before = writer.count
             writer.text(name)
@@ -35,6 +39,7 @@ struct CallTrace: Sendable {
         }
         var context = ServiceContext.topLevel
         InstrumentationSystem.instrument.extract(headers, into: &context, using: Headers())
+        context[CallOrigin.Key.self] = headers[CallOrigin.header].flatMap(CallOrigin.init(text:))
         for (name, value) in headers where name.utf8.first == Self.valueMark {
             let own = String(decoding: name.utf8.dropFirst(), as: UTF8.self)
             context[CallValues.Key.self] = (context[CallValues.Key.self] ?? [:]).merging([own: value]) { $1 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 internal import Instrumentation
 
 /// Texts that travel with calls to any node, such as a tenant or a request id. A `@TaskLocal` of your own does not.
@@ -42,8 +43,13 @@ public func withCallValues<T>(
 extension KeptCall {
     /// Runs `body` with the values under which the call was kept.
     @inline(__always)
-    func withValues<T>(_ body: () async throws -> T) async rethrows -> T {
-        if values.isEmpty { return try await body() }
-        return try await ServiceContext.$current.withValue(CallTrace(bytes: values).context, operation: body)
+    func withValues<T>(by origin: CallOrigin?, _ body: () async throws -> T) async rethrows -> T {
+        guard let context = context(with: origin) else { return try await body() }
+        return try await ServiceContext.$current.withValue(context, operation: body)
+    }
+
+    func context(with origin: CallOrigin?) -> ServiceContext? {
+        let context = CallTrace(bytes: values).context
+        return origin?.added(to: context) ?? context
     }
 }

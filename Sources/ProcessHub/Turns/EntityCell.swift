@@ -28,6 +28,9 @@ final class EntityCell: Sendable {
         var compared: [UInt8]?
         /// Opens when the call-backs have ended.
         var quiet: Latch?
+        /// For the entity's history: its methods, and the writer that has the entry of its transaction.
+        var calls: [PastCall] = []
+        var committedHistory: HistoryCell?
 
         init(_ before: Before) { self.before = before }
 
@@ -71,11 +74,20 @@ final class EntityCell: Sendable {
     let hasObjects: Bool
     /// `nil` unless the kind tracks presence.
     let presence: PresenceCell?
+    /// `nil` unless the kind keeps a history.
+    let history: HistoryCell?
 
     init(_ kind: KindPlan) {
         self.kind = kind
         hasObjects = kind.entity?.hasObjects == true
         presence = kind.tracksPresence ? PresenceCell() : nil
+        history = kind.entity?.history == nil ? nil : HistoryCell()
+    }
+
+    /// A method begins in the open call.
+    func note(call method: MethodName) {
+        guard history != nil, case let call = PastCall(method.rawValue, by: .current) else { return }
+        state.withLock { $0.call?.calls.append(call) }
     }
 
     /// Whether `run()` may change the state. A journaled entity refuses that when the change is recorded.

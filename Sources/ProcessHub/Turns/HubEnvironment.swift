@@ -2,6 +2,7 @@
 
 internal import HubCore
 internal import HubStores
+internal import Synchronization
 
 /// What a hub's configuration gives to the code that the hub runs on this node.
 final class HubEnvironment: Sendable {
@@ -14,6 +15,8 @@ final class HubEnvironment: Sendable {
     /// Outermost first.
     let interceptors: [any CallInterceptor]
     let releases = KnownReleases()
+    /// Set if one of the hub's kinds keeps a history.
+    let history = AtomicLazyReference<HistoryHost>()
     let store: Store
     /// Whether every move makes the new instance before it ends the old one.
     let swapsHot: Bool

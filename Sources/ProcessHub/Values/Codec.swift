@@ -34,6 +34,11 @@ package final class Codec: Sendable {
 
     func comparable(_ value: some Encodable) -> [UInt8]? { try? encoder.sorting.encode(value) }
 
+    /// Like ``encode(state:keeping:)``, with the same bytes for equal states.
+    func ordered(_ state: some Encodable, keeping unknown: [ValueTree.Entry]) -> [UInt8]? {
+        try? decoder.restoring(unknown, to: encoder.ordering.encode(state))
+    }
+
     func encode(_ value: some Encodable, into bytes: inout [UInt8]) throws {
         try encoder.encode(value, into: &bytes)
     }

@@ -16,7 +16,9 @@ package struct StateDifference: Codable, Sendable {
     package private(set) var changes: [Change] = []
     package private(set) var count = 0
 
-    init(from old: StateJSON, to new: StateJSON) { compare(old, new, at: []) }
+    init(from old: StateJSON?, to new: StateJSON?, at path: String = "") {
+        compare(old, new, at: path.isEmpty ? [] : [path])
+    }
 
     private mutating func compare(_ old: StateJSON?, _ new: StateJSON?, at path: [String]) {
         if old == new { return }

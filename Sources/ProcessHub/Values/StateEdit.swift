@@ -12,14 +12,37 @@ package struct StateEdit: Codable, Sendable {
 
     /// The edit is refused unless the state has this revision.
     package var revision: String?
-    /// JSON by path. The empty path is the whole state.
+    /// JSON by path. The empty path is the whole state, and an empty text removes a key.
     package var values: [String: String]
     /// The id of a state that an edit has replaced, to put that back.
     var aside: String?
+    /// A time in the entity's history, to put its state of then back.
+    package private(set) var asOf: UInt64?
+    /// Like `values`. If it is set, the edit is refused unless the state has these, whatever its revision.
+    private(set) var expected: [String: String]?
 
     package init(_ values: [String: String] = [:], revision: String? = nil) {
         self.values = values
         self.revision = revision
+    }
+
+    /// A node of 1.3 skips the properties that it lacks. It finds no state or revision of this name, and so refuses.
+    private static let unknownBefore = "(needs ProcessHub 1.4)"
+
+    /// - Parameter time: nanoseconds since 1970, as the id of an entry is.
+    package mutating func goBack(to time: UInt64) {
+        asOf = time
+        aside = Self.unknownBefore
+    }
+
+    init(changing path: String, from old: StateJSON?, to new: StateJSON?) {
+        self.init([path: new?.text ?? ""], revision: Self.unknownBefore)
+        expected = [path: old?.text ?? ""]
+    }
+
+    func fits(_ state: StateJSON, withRevision actual: String) -> Bool {
+        if let expected { return expected.allSatisfy { path, value in (state[path]?.text ?? "") == value } }
+        return revision == nil || revision == actual
     }
 }
 

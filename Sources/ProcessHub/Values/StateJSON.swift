@@ -65,19 +65,31 @@ package enum StateJSON: Hashable, Sendable {
 
     static func fault(_ why: String) -> HubError { HubError(.undecodableArguments, why, outcome: .notExecuted) }
 
-    /// Replaces the value at a path such as `items.0.count`. The last step may add a key.
-    mutating func set(_ path: String, to value: StateJSON) throws(HubError) {
+    /// The value at a path such as `items.0.count`.
+    subscript(path: String) -> StateJSON? {
+        (path.isEmpty ? [] : path.components(separatedBy: ".")).reduce(self) { (value: StateJSON?, step) in
+            switch value {
+            case .object(let values): values[step]
+            case .array(let values): Int(step).flatMap { values.indices.contains($0) ? values[$0] : nil }
+            default: nil
+            }
+        }
+    }
+
+    /// Replaces the value at a path. The last step may add a key, or remove one.
+    mutating func set(_ path: String, to value: StateJSON?) throws(HubError) {
         let steps = path.isEmpty ? [] : path.components(separatedBy: ".")
         guard steps.count <= Limits.editedDepth else { throw Self.fault("a path has too many steps") }
         guard let changed = setting(steps[...], to: value) else { throw Self.fault("the state has no \(path)") }
         self = changed
     }
 
-    private func setting(_ path: ArraySlice<String>, to value: StateJSON) -> StateJSON? {
+    private func setting(_ path: ArraySlice<String>, to value: StateJSON?) -> StateJSON? {
         guard let step = path.first else { return value }
         switch self {
         case .object(var values):
-            guard let inner = (values[step] ?? .null).setting(path.dropFirst(), to: value) else { return nil }
+            let inner = (values[step] ?? .null).setting(path.dropFirst(), to: value)
+            guard inner != nil || path.count == 1 else { return nil }
             values[step] = inner
             return .object(values)
         case .array(var values):

@@ -12,7 +12,8 @@ struct EditCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "edit", abstract: "Changes the state of an entity, and sets the old state aside.",
         discussion: """
-            Name the new values with --set. Or save the output of --print, change its "state", and pass it to --file.
+            Name the new values with --set. Or save the output of --print, change its "state", and pass it to --file. \
+            Or go back in the entity's history with --as-of, which also brings a stopped entity back.
 
             The command shows the difference and asks; a script must pass --yes. The edit is refused if the state has \
             changed since it was read. The entity keeps its timers, keys and sends.
@@ -24,20 +25,24 @@ struct EditCommand: AsyncParsableCommand {
     @Option(help: "With --set: the revision from which you have worked out the values.") var revision: String?
     @Flag(name: .customLong("print"), help: "Prints the state with its revision, for --file.") var prints = false
     @Option(help: "The changed output of --print; - for standard input.") var file: String?
+    @Option(help: "A local time such as 14:05 or \"2030-01-31 14:05:30\", one in ISO 8601, or an entry of the history.")
+    var asOf: String?
     @Flag(help: "Only shows the difference.") var dryRun = false
     @OptionGroup var confirmation: Confirmation
 
     func validate() throws {
-        guard [!values.isEmpty, prints, file != nil].count(where: \.self) == 1 else {
-            throw ValidationError("pass one of --set, --print and --file")
+        guard [!values.isEmpty, prints, file != nil, asOf != nil].count(where: \.self) == 1 else {
+            throw ValidationError("pass one of --set, --print and --file, or --as-of")
         }
         if revision != nil, values.isEmpty { throw ValidationError("--revision needs --set") }
         _ = try assignments()
+        _ = try asOf.map { try LocalTime.exact($0) }
     }
 
     func run() async throws {
         if prints { return Screen.print(try await process.ask(.GET, "edit", within: .seconds(60))) }
         var body = try file.map(read) ?? ["set": .object(assignments())]
+        if let asOf { body = ["asOf": .string(try LocalTime.exact(asOf))] }
         if let revision { body["revision"] = .string(revision) }
         let data = try await send(body, isPreview: true)
         let preview = try AdminClient.decode(EditAnswer.self, from: data)

@@ -35,6 +35,7 @@ distributed actor Notebook: Entity, Publishing {
     typealias Event = [Note]
     static var errors: [any (Error & Codable & Sendable).Type] { [NoteRefused.self] }
     static var fields: [Field<State>] { [Field("notes", \.notes.count)] }
+    static var history: Duration? { .seconds(30 * 86_400) }
     static let mostNotes = 50
     static let mostNoteBytes = 300
 

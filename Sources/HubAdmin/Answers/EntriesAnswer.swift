@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+package import ProcessHub
+
+package struct EntriesAnswer: Codable, Sendable {
+    package struct Entry: Codable, Sendable {
+        /// The entity's.
+        package let id: String
+        package let entry: String
+        package let time: String
+        package let release: String?
+        package let calls: [HistoryCall]
+        package let difference: StateDifference?
+        package let followsGap: Bool
+
+        init(_ change: ShownChange) {
+            id = change.child.rawValue
+            entry = change.entry.id
+            time = ShownTime.text(Int64((change.entry.time.timeIntervalSince1970 * 1_000).rounded()))
+            release = change.entry.release
+            calls = change.entry.calls
+            difference = change.difference
+            followsGap = change.entry.followsGap
+        }
+    }
+
+    package var entries: [Entry]
+    package var next: String?
+    package let isKept: Bool
+    package let endsInGap: Bool
+}
+
+package struct RevertAnswer: Codable, Sendable {
+    package var entities: [RevertedEntity]
+    package var next: String?
+}

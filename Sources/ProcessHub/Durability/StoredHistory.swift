@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import HubWire
+
+/// Reads and deletes the records that `HistoryForm.swift` describes.
+struct StoredHistory: Sendable {
+    let storage: HubStorage
+
+    private var hub: HubID { StoredForm.histories(of: storage.hub) }
+
+    /// Some records whose names have a prefix. Only an empty page ends them.
+    func page(of prefix: String, after last: ChildID? = nil, limit: Int) async throws -> [StoredRecord] {
+        try Task.checkCancellation()
+        let page = try await storage.page(of: hub, after: max(last ?? "", ChildID(prefix)), limit: limit) ?? []
+        return Array(page.prefix { $0.key.child.rawValue.utf8.starts(with: prefix.utf8) })
+    }
+
+    func value<Value: HistoryValue>(of record: StoredRecord) throws -> Value {
+        if let value = Value(record.value) { return value }
+        throw HubStorage.Fault(description: "a record of a history is damaged, or of a later release")
+    }
+
+    /// An entity's next older entries, newest first, and all of one chapter. There are none only at the end.
+    ///
+    /// - Parameters:
+    ///   - name: that of the last entry that the caller has.
+    ///   - base: that of the only chapter to read.
+    func steps(of child: ChildID, after name: ChildID?, in base: ChapterBase? = nil) async throws -> [PastStep] {
+        let all = ChapterID.entries(of: child)
+        guard let first = try await page(of: base?.id.entries ?? all, after: name, limit: 1).first else { return [] }
+        let newest: PastChange = try value(of: first)
+        var changes = [newest]
+        var last = first.key.child
+        while let oldest = changes.last, oldest.chapter == newest.chapter {
+            let page = try await page(of: all, after: last, limit: max(1, oldest.number))
+            guard let end = page.last else { break }
+            changes += try page.map { try value(of: $0) as PastChange }
+            last = end.key.child
+        }
+        var base = base
+        if base == nil {
+            let name = ChapterID(child, start: newest.chapter).base(in: newest.release)
+            base = try await storage.reader.read([key(name)]).first.map { try value(of: $0) }
+        }
+        let own = changes.prefix { $0.chapter == newest.chapter }
+        return PastStep.replay(own.reversed(), of: child, from: base, after: changes.dropFirst(own.count).first)
+    }
+
+    /// Gives `body` an entity's entries, newest first, until it returns `false`.
+    func walk(
+        _ child: ChildID, after name: ChildID? = nil, in base: ChapterBase? = nil,
+        _ body: (PastStep) async throws -> Bool
+    ) async throws {
+        var name = name
+        while case let steps = try await steps(of: child, after: name, in: base), let last = steps.last?.change {
+            for step in steps { guard try await body(step) else { return } }
+            if base != nil, last.number == 1 { return }
+            name = ChapterID(child, start: last.chapter).entry(at: last.time)
+        }
+    }
+
+    /// Gives `body` the chapters of one release, sorted by their entities, until it returns `false`.
+    func walk(
+        release: String, of kind: ProcessKind, after name: ChildID?, _ body: (ChapterBase) async throws -> Bool
+    ) async throws {
+        let prefix = ChapterID.bases(of: release, kind: kind)
+        var name = name
+        while case let page = try await page(of: prefix, after: name, limit: 32), let last = page.last {
+            for record in page { guard try await body(value(of: record)) else { return } }
+            name = last.key.child
+        }
+    }
+
+    // MARK: Deleting
+
+    private func key(_ name: ChildID) -> StoredRecord.Key { StoredRecord.Key(hub: hub, part: .child, child: name) }
+
+    private func delete(_ names: [ChildID]) async throws {
+        let records = names.map { StoredRecord(key: key($0), version: Array(repeating: .max, count: 32), value: []) }
+        _ = try await storage.reader.inTime { [storage] in try await storage.store.delete(records) }
+    }
+
+    /// Deletes a chapter and all older ones. The summaries go last, so that a sweep finishes the work after a crash.
+    func delete(from chapter: ChapterID) async throws {
+        let entries = ChapterID.entries(of: chapter.child)
+        var limit = 8
+        while case let page = try await page(of: entries, after: ChildID(chapter.entries), limit: limit), !page.isEmpty
+        {
+            try await delete(page.map(\.key.child))
+            limit = min(4 * page.count, Limits.storePage)
+        }
+        let summaries = ChapterID.summaries(of: chapter.child)
+        let newer = chapter.start == .max ? nil : ChapterID(chapter.child, start: chapter.start + 1).summary
+        while case let page = try await page(of: summaries, after: newer, limit: 64), !page.isEmpty {
+            let bases = page.compactMap { ChapterSummary($0.value) }.map { $0.id.base(in: $0.release) }
+            try await delete(bases + page.map(\.key.child))
+        }
+    }
+
+    /// Deletes the history of an entity that was just stopped. If a call has started it again, its new chapter stays.
+    func erase(_ child: ChildID) async throws {
+        let summary = try await page(of: ChapterID.summaries(of: child), limit: 1).first
+        let entry = try await page(of: ChapterID.entries(of: child), limit: 1).first
+        let starts = [summary.map { ChapterSummary($0.value)?.id.start }, entry.map { PastChange($0.value)?.chapter }]
+        guard var newest = starts.compactMap(\.self).map({ $0 ?? .max }).max() else { return }
+        let tail = try await storage.heads(of: [child]).heads[child]?.copy.state.history
+        if let end = tail.flatMap({ HistoryEnd($0.end) }), end.digest != 0, end.chapter == newest { newest -= 1 }
+        try await delete(from: ChapterID(child, start: newest))
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+internal import HubWire
+
+/// Which entries to read.
+package struct HistorySearch: Sendable {
+    package enum Scope: Sendable {
+        case entity(ChildID)
+        /// It needs a release.
+        case kind(ProcessKind)
+    }
+
+    package static let limits = 1...HistoryLimits.page.most
+
+    package let scope: Scope
+    package var release: String?
+    /// Only entries with a call of this method, or with a change of this property.
+    package var method: String?
+    package var property: String?
+    package var cursor: String?
+    package var limit = HistoryLimits.page.standard
+
+    package init(_ scope: Scope) { self.scope = scope }
+
+    var kind: ProcessKind? {
+        switch scope {
+        case .entity(let child): child.entityName?.kind
+        case .kind(let kind): kind
+        }
+    }
+
+    static func cursor(after time: UInt64, in chapter: ChapterID) -> String {
+        "\(chapter.start)-\(time)-\(chapter.child.rawValue)"
+    }
+
+    /// The last entry of the page before.
+    func position() throws(HubError) -> (chapter: ChapterID, time: UInt64)? {
+        guard let cursor else { return nil }
+        let parts = cursor.utf8.split(separator: UInt8(ascii: "-"), maxSplits: 2)
+            .map { String(decoding: $0, as: UTF8.self) }
+        if parts.count == 3, let start = UInt64(parts[0]), start < .max, let time = UInt64(parts[1]) {
+            let child = ChildID(parts[2])
+            let fits = if case .entity(let own) = scope { child == own } else { child.entityName?.kind == kind }
+            if fits { return (ChapterID(child, start: start), time) }
+        }
+        throw HubError(.invalidConfiguration, "the cursor is not one of this history", outcome: .notExecuted)
+    }
+
+    /// Offers entries to `take`, until it has taken a page.
+    ///
+    /// - Returns: the cursor of the next page.
+    func run(in runtime: HubRuntime, _ take: (PastStep) async -> Bool) async throws(HubError) -> String? {
+        guard Self.limits.contains(limit) else {
+            let why = "the limit of a page must be 1 to \(HistoryLimits.page.most)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        let position = try position()
+        let entry = position.map { $0.chapter.entry(at: $0.time) }
+        let end = Clock.elapsed().advanced(by: HistoryLimits.pageTime)
+        var taken = (count: 0, bytes: 0)
+        var last: String?
+        var next: String?
+        func offer(_ step: PastStep) async -> Bool {
+            let change = step.change
+            guard change.time >= runtime.historyStart(of: step.child) else { return false }
+            if taken.count >= limit || taken.bytes >= HistoryLimits.page.bytes || Clock.elapsed() > end { next = last }
+            guard next == nil else { return false }
+            last = Self.cursor(after: change.time, in: ChapterID(step.child, start: change.chapter))
+            if release == nil || release == change.release, change.hasCall(of: method), await take(step) {
+                taken = (taken.count + 1, taken.bytes + step.byteCount)
+            }
+            return true
+        }
+        try await runtime.readingHistory { history in
+            switch scope {
+            case .entity(let child):
+                try child.validate()
+                try await history.walk(child, after: entry, offer)
+            case .kind(let kind):
+                let release = release ?? ""
+                let newer = position.map { ChapterID($0.chapter.child, start: $0.chapter.start + 1).base(in: release) }
+                try await history.walk(release: release, of: kind, after: newer) { base in
+                    try await history.walk(
+                        base.id.child, after: base.id == position?.chapter ? entry : nil, in: base, offer)
+                    return next == nil
+                }
+            }
+        }
+        return next
+    }
+}

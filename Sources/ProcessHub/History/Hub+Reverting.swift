@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+/// What a revert has done, or would do, to one entity.
+package struct RevertedEntity: Codable, Sendable {
+    package let id: String
+    package var difference: StateDifference?
+    package var setAside: String?
+    /// Why it keeps its value.
+    package var skipped: String?
+    /// The error of its edit.
+    package var failed: String?
+}
+
+extension Hub {
+    /// Takes the search's property back to its value before the search's release, in one page of a kind's entities.
+    ///
+    /// It can be repeated, because an entity that has the earlier value is left out.
+    package func revert(_ search: HistorySearch, isPreview: Bool) async throws(HubError) -> (
+        entities: [RevertedEntity], next: String?
+    ) {
+        guard let kind = search.kind, let release = search.release, let reader = runtime.pastStateReader(of: kind)
+        else {
+            throw HubError(
+                .invalidConfiguration, "a revert needs a kind of entity and a release", outcome: .notExecuted)
+        }
+        let position = try search.position()
+        return try await runtime.readingHistory { history in
+            // Each entity's oldest chapter of the release.
+            var firsts: [ChapterID] = []
+            var next: String?
+            try await history.walk(release: release, of: kind, after: position?.chapter.base(in: release)) { base in
+                if firsts.last?.child == base.id.child { firsts.removeLast() }
+                if firsts.count == HistoryLimits.reverts {
+                    next = firsts.last.map { HistorySearch.cursor(after: 0, in: $0) }
+                } else {
+                    firsts.append(base.id)
+                }
+                return next == nil
+            }
+            let entities = try await withThrowingTaskGroup(of: RevertedEntity?.self) { group in
+                for first in firsts {
+                    group.addTask {
+                        let verdict = try await Self.verdict(on: search, since: first, in: history, reader)
+                        return await self.follow(verdict, for: first.child, search, isPreview: isPreview)
+                    }
+                }
+                return try await group.reduce(into: [RevertedEntity]()) { if let entity = $1 { $0.append(entity) } }
+            }
+            return (entities.sorted { $0.id < $1.id }, next)
+        }
+    }
+
+    private typealias PropertyReversal = Reversal<StateJSON?>
+
+    private static func verdict(
+        on search: HistorySearch, since first: ChapterID, in history: StoredHistory, _ reader: any PastStateReader
+    ) async throws -> PropertyReversal.Verdict {
+        var reversal = PropertyReversal(release: search.release ?? "", method: search.method)
+        // The state before one entry is that after the next.
+        var known: (state: PastState?, json: StateJSON?)
+        func json(_ state: PastState?) async -> StateJSON? {
+            guard let state else { return nil }
+            if state != known.state {
+                known = (state, await reader.json(of: state, of: first.child)?.value ?? state.plainJSON)
+            }
+            return known.json
+        }
+        let path = search.property ?? ""
+        try await history.walk(first.child) { step in
+            guard step.change.chapter >= first.start else { return false }
+            if let after = await json(step.after), let before = await json(step.before) {
+                reversal.read(step, values: (before[path], after[path]))
+            } else {
+                reversal.read(step, values: nil)
+            }
+            return true
+        }
+        return reversal.verdict
+    }
+
+    private func follow(
+        _ verdict: PropertyReversal.Verdict, for child: ChildID, _ search: HistorySearch, isPreview: Bool
+    ) async -> RevertedEntity? {
+        var result = RevertedEntity(id: child.rawValue)
+        let path = search.property ?? ""
+        switch verdict {
+        case .untouched: return nil
+        case .skip(let why): result.skipped = why
+        case .revert(let current, let original) where isPreview:
+            result.difference = StateDifference(from: current, to: original, at: path)
+        case .revert(let current, let original):
+            do {
+                let done = try await edit(
+                    child, of: search.kind ?? "", StateEdit(changing: path, from: current, to: original))
+                result.difference = done.difference
+                result.setAside = done.setAside
+            } catch {
+                if error.code == .stale {
+                    result.skipped = PropertyReversal.changedAgain
+                } else {
+                    result.failed = "\(error)"
+                }
+            }
+        }
+        return result
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+/// Reads the states of a history for operators, who name their kind at run time.
+protocol PastStateReader: Sendable {
+    /// - Returns: `isExact` is `false` if decoding has migrated the state, or added or left out a property.
+    func json(of past: PastState, of id: ChildID) async -> (value: StateJSON, isExact: Bool)?
+    /// Whether the stored state is another than that of the entity's newest entry, and no later entry leads to it.
+    func endsInGap(after newest: PastStep) async -> Bool
+}
+
+extension EntityReader: PastStateReader {
+    func json(of past: PastState, of id: ChildID) async -> (value: StateJSON, isExact: Bool)? {
+        guard let grown = await state(past, of: id), let json = try? StateJSON(encoding: grown.value) else {
+            return nil
+        }
+        return (json, past.version == E.stateVersion && !grown.isFilled && grown.unknown.isEmpty)
+    }
+
+    func endsInGap(after newest: PastStep) async -> Bool {
+        let id = newest.child
+        guard let storage = runtime.storage, let stored = try? await storage.load([id]) else { return false }
+        guard let copy = stored[id], copy.hasState else { return !newest.change.isStop }
+        let end = copy.state.history.flatMap { HistoryEnd($0.end) }
+        if let end, end.time > newest.change.time || end.digest == newest.change.after { return false }
+        let codec = runtime.calls.stateCodec
+        let current = (try? await contents(of: id, in: [StoredState(id, copy)])).flatMap { codec.comparable($0.state) }
+        guard let after = newest.after else { return current != nil }
+        return await state(after, of: id).flatMap { codec.comparable($0.value) } != current
+    }
+}
+
+extension HubRuntime {
+    /// `nil` unless this node knows the kind as an entity.
+    func pastStateReader(of kind: ProcessKind?) -> (any PastStateReader)? {
+        func reader(_ type: (some Entity).Type) -> (any PastStateReader)? { try? EntityReader(type, in: self) }
+        guard let type = kind.flatMap(calls.kinds.plan(of:))?.type as? any Entity.Type else { return nil }
+        return reader(type)
+    }
+}
+
+extension PastState {
+    /// As it was stored.
+    var plainJSON: StateJSON? {
+        let limits = ValueLimits(elements: Limits.stateBytes)
+        return try? StateJSON(encoding: PlainValue(ValueTree(decoding: bytes, limits: limits)))
+    }
+}
+
+extension PastStep {
+    /// Both states in the same form: that of their type if it hides nothing, and else as they were stored.
+    func json(by reader: (any PastStateReader)?) async -> (before: StateJSON, after: StateJSON?)? {
+        guard let before, after != nil || change.isStop else { return nil }
+        if let old = await reader?.json(of: before, of: child), old.isExact {
+            guard let after else { return (old.value, nil) }
+            if let new = await reader?.json(of: after, of: child), new.isExact { return (old.value, new.value) }
+        }
+        return before.plainJSON.map { ($0, after?.plainJSON) }
+    }
+}

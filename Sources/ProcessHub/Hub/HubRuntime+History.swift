@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import HubWire
+internal import Logging
+internal import Synchronization
+
+// Lets a hub's entities keep histories, and keeps those within their bounds.
+extension HubRuntime {
+    /// - Throws: ``HubError`` if a kind keeps a history that the store cannot write with its states.
+    static func checkHistories(of plans: [KindPlan], in store: (any HubStore)?) throws(HubError) {
+        guard !(store is any Committing), let kind = plans.filter({ $0.entity?.history != nil }).map(\.kind).min()
+        else {
+            return
+        }
+        let why =
+            "\(kind) keeps a history, which needs a store that commits several records at once: use PostgreSQL, a "
+            + "directory on a single node, or `store: .shared` in a test"
+        throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+    }
+
+    func keepHistories(under release: String) {
+        guard let storage, kinds.contains(where: { calls.kinds.plan(of: $0)?.entity?.history != nil }) else { return }
+        let isShared = storage.isShared
+        let hasWarned = Atomic(false)
+        let isKept: @Sendable () -> Bool = { [weak self] in
+            guard !isShared, let self, !hasWholeHistories else { return true }
+            if !hasWarned.exchange(true, ordering: .relaxed) { logger.warning("\(Self.noHistories)") }
+            return false
+        }
+        let host = HistoryHost(release: release, isKept: isKept) { [weak self] child, time in
+            guard let self else { throw CancellationError() }
+            return try await state(of: child, asOf: time)
+        }
+        _ = environment.history.storeIfNil(host)
+    }
+
+    private static let noHistories = "several nodes with directories keep no histories: use PostgreSQL"
+
+    var hasWholeHistories: Bool { storage?.isShared == true || members.count <= 1 }
+
+    /// `nil` if the store cannot have any.
+    var storedHistory: StoredHistory? {
+        storage.flatMap { $0.store is any Committing ? StoredHistory(storage: $0) : nil }
+    }
+
+    /// Turns the faults of the store into a ``HubError``.
+    func readingHistory<Value>(_ body: (StoredHistory) async throws -> Value) async throws(HubError) -> Value {
+        guard let storedHistory, hasWholeHistories else {
+            let why = storedHistory == nil ? "hub \(id) has no store for histories" : Self.noHistories
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        do {
+            return try await body(storedHistory)
+        } catch {
+            let code: HubError.Code = Task.isCancelled ? .cancelled : .notStored
+            throw error as? HubError ?? HubError(code, "the history cannot be read: \(error)", outcome: .notExecuted)
+        }
+    }
+
+    func historyTime(of child: ChildID) -> Duration? {
+        child.entityName.flatMap { calls.kinds.plan(of: $0.kind) }?.entity?.history
+    }
+
+    /// Entries from before this time only wait for the sweep.
+    func historyStart(of child: ChildID) -> UInt64 {
+        historyTime(of: child).map { UInt64(clamping: calls.wall - $0.wholeNanoseconds) } ?? 0
+    }
+
+    /// For a time at which the entity was stopped, it is the state before that stop.
+    private func state(of child: ChildID, asOf time: UInt64) async throws -> PastState {
+        var found: PastState?
+        try await readingHistory { history in
+            try await history.walk(child, after: ChildID(ChapterID(child, start: time).entries)) { step in
+                if step.change.time > time { return true }
+                found = step.change.isStop ? step.before : step.after
+                return false
+            }
+            if found != nil { return }
+            // The entry of that state may be gone, and the next one still begin with it.
+            try await history.walk(child) { step in
+                guard step.change.time > time else { return false }
+                let since = step.previous?.time ?? .max
+                found = since <= time && step.change.before != 0 ? step.before : nil
+                return true
+            }
+        }
+        guard let found, time >= historyStart(of: child) else {
+            throw StateJSON.fault("the history of \(child) has no state of that time")
+        }
+        return found
+    }
+
+    // MARK: The sweep
+
+    func sweepHistoriesRepeatedly() async {
+        var pause = HistorySweep.pause(afterWorkingFor: .zero)
+        while storedHistory != nil, (try? await Task.sleep(for: pause)) != nil {
+            let sweeper = storage?.isShared == true ? members.first { $0.service != .draining }?.name : calls.name
+            guard readsIndex, sweeper == calls.name else { continue }
+            do {
+                let time = try await sweepHistories()
+                pause = HistorySweep.pause(afterWorkingFor: time ?? (calls.kinds.keepHistory ? .zero : nil))
+            } catch {
+                if Task.isCancelled { return }
+                let why = Escaped("\(error)")
+                logger.warning(
+                    "the deletion of old histories has failed, and goes on later", metadata: ["why": "\(why)"])
+            }
+        }
+    }
+
+    /// - Returns: how long it has read summaries; `nil` if there are none.
+    @discardableResult
+    func sweepHistories() async throws -> Duration? {
+        guard let history = storedHistory else { return nil }
+        var sweep = HistorySweep()
+        var last: ChildID?
+        var reading = Duration.zero
+        while true {
+            let began = ContinuousClock.now
+            let page = try await history.page(of: ChapterID.summaries, after: last, limit: Limits.storePage)
+            reading += began.duration(to: .now)
+            guard let end = page.last else { return last == nil ? nil : reading }
+            last = end.key.child
+            let wall = calls.wall - calls.context.clocks.dispute.earlier.wholeNanoseconds
+            for summary in page.compactMap({ ChapterSummary($0.value) })
+            where sweep.cuts(at: summary, keptFor: historyTime(of: summary.id.child), at: wall) {
+                try await history.delete(from: summary.id)
+            }
+        }
+    }
+}

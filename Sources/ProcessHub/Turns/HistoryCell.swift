@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// What an entity keeps for its history.
+final class HistoryCell: Sendable {
+    /// `nil` until the initializer has run.
+    let writer: Mutex<HistoryWriter?>
+    /// The origin of the call that has asked for the entity's stop.
+    let stopper = Mutex(CallOrigin())
+
+    init(_ writer: HistoryWriter? = nil) { self.writer = Mutex(writer) }
+}
+
+/// What entities need of their hub to keep histories.
+final class HistoryHost: Sendable {
+    let release: String
+    /// `false` while directories of several nodes share the states, since each would have a part of a history.
+    let isKept: @Sendable () -> Bool
+    /// The state of an entity at a time.
+    let state: @Sendable (ChildID, UInt64) async throws -> PastState
+
+    init(
+        release: String, isKept: @escaping @Sendable () -> Bool,
+        state: @escaping @Sendable (ChildID, UInt64) async throws -> PastState
+    ) {
+        self.release = release
+        self.isKept = isKept
+        self.state = state
+    }
+}
+
+extension Instance {
+    /// Adds the entry of a stop to the instance's last state. It runs none of the process's code.
+    ///
+    /// - Parameter keptFor: the `history` of the process's kind.
+    func endingHistory(in last: HandedState, keptFor: Duration?, at wall: WallTime) -> HandedState {
+        guard let keptFor, let host = info.environment?.history.load(), host.isKept() else { return last }
+        var stopped = last
+        if let stateOnly {
+            guard let contents = try? RecordContents(last) else { return last }
+            var writer = HistoryWriter(of: child, release: host.release, keptFor: keptFor, fresh: nil)
+            writer.adopt(last.history, taken: contents.pastState, stored: nil, exists: contents.hasChanged)
+            writer.stopped(by: CallOrigin(), at: wall)
+            stopped.history = writer.tail
+            stateOnly.state?.history = writer.tail
+        } else if let cell = info.entity?.history, case let origin = cell.stopper.withLock({ $0 }) {
+            stopped.history = cell.writer.withLock { writer in
+                writer?.stopped(by: origin, at: wall)
+                return writer?.tail
+            }
+        }
+        return stopped
+    }
+}
+
+extension RecordContents {
+    /// The process's own state, unless a journal has changed it since.
+    var pastState: PastState? { changes.isEmpty ? state.map { PastState(version: $0.version, bytes: $0.bytes) } : nil }
+
+    var hasChanged: Bool { !isUnchanged && (state?.bytes != HandedState.blankBytes || !changes.isEmpty) }
+}
