@@ -124,6 +124,21 @@ paths:
                         kind: {type: string}
                         id: {type: [string, "null"], description: Null if the whole kind is quarantined}
                         why: {type: string}
+                  methods:
+                    description: The calls of the last five minutes on the present members, most errors first, then most calls
+                    type: array
+                    maxItems: 100
+                    items:
+                      type: object
+                      required: [kind, method, calls, errors, refusals]
+                      properties:
+                        kind: {type: string}
+                        method: {type: string, description: The library's own methods are in parentheses}
+                        calls: {type: integer}
+                        errors: {type: integer, description: Without the refusals}
+                        refusals: {type: integer, description: Calls that threw an error which the kind declares}
+                        mean: {type: number, description: Seconds in the method}
+                        p99: {type: number, description: The highest 99th percentile of any node}
                   busiest: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
                   queues: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
                   events: {$ref: "#/components/schemas/PastEvents"}
@@ -167,7 +182,7 @@ paths:
                             required: [callsPerSecond, errorsPerSecond]
                             properties:
                               callsPerSecond: {type: number}
-                              errorsPerSecond: {type: number}
+                              errorsPerSecond: {type: number, description: Without the errors that the kind declares}
                               mean: {type: number, description: Seconds in methods}
                               p99: {type: number, description: The highest 99th percentile of any node}
         default: {$ref: "#/components/responses/Fault"}

@@ -201,7 +201,7 @@ struct OverviewTests {
         }
     }
 
-    @Test("the graphs add up the calls and errors of all nodes, and keep those of a node that is gone")
+    @Test("the graphs add up the calls of all nodes, and keep those of a node that is gone")
     func graphs() async throws {
         try await AdminCluster.run(["a", "b"]) { cluster in
             let hub = cluster.hubs[0]
@@ -212,13 +212,13 @@ struct OverviewTests {
             for hub in cluster.hubs { hub.node.takeSample() }
             cluster.hubs[1].node.leave()
             try await eventually("b has left") { hub.node.members.count == 1 }
-            try await ask(until: { $0 == [7, 3] }) { () -> [Int] in
+            try await ask(until: { $0 == [7, 0] }) { () -> [Int] in
                 let kinds = await hub.node.samples(after: 0).filter { $0.node == "b" }.flatMap(\.kinds)
                 return [kinds.reduce(0) { $0 + $1.calls }, kinds.reduce(0) { $0 + $1.errors }]
             }
             let points = try await cluster.client.ask(GraphsAnswer.self, .GET, ["v1", "graphs"]).points
             #expect(points.contains { $0.nodes["b"]?.memoryBytes ?? 0 > 1 << 20 })
-            #expect(points.contains { $0.kinds["ledger"].map { $0.errorsPerSecond > 0 && $0.p99 ?? 0 > 0 } == true })
+            #expect(points.contains { $0.kinds["ledger"].map { $0.callsPerSecond > 0 && $0.p99 ?? 0 > 0 } == true })
             #expect(
                 try await cluster.send(.GET, "/v1/graphs?since=2999-01-01T00:00:00Z").text.contains(#""points":[]"#))
             #expect(try await cluster.send(.GET, "/v1/graphs?since=yesterday").status == 400)

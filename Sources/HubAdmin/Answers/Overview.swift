@@ -31,6 +31,8 @@ package struct OverviewAnswer: Codable, Sendable {
     package var deadLetterCount: Int?
     /// Earlier releases leave it out.
     package var activities: [ShownActivityLoad]?
+    /// Of the members that count by method. Earlier releases leave it out.
+    package var methods: [MethodLoad]?
 }
 
 /// What a member says of itself.

@@ -63,7 +63,8 @@ struct OverviewRoutes: Sendable {
             orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)),
             deadLetterCount: await letters,
             activities: ShownActivityLoad.all(
-                in: all.compactMap(\.activities), at: HubClock().now.since1970.wholeNanoseconds / 1_000_000))
+                in: all.compactMap(\.activities), at: HubClock().now.since1970.wholeNanoseconds / 1_000_000),
+            methods: MethodLoad.ranked(all.flatMap { $0.methods ?? [] }))
     }
 
     /// The processes whose troubles the members report, and those that are down or quarantined without a report.

@@ -56,15 +56,15 @@ extension CallServer {
     func invoke(
         _ method: MethodPlan, on instance: Instance, _ arguments: Arguments, into result: ResultPlace
     ) async throws {
-        let timing = beginTiming(instance)
-        defer { end(timing, of: instance) }
+        let timing = beginTiming(method, of: instance)
+        defer { end(timing, in: method, of: instance) }
         do {
             guard intercepts || instance.kind.watchesTurns else {
                 return try await method.call(on: instance.actor, arguments, into: result)
             }
             try await invokeSurrounded(method, on: instance, arguments, into: result)
         } catch {
-            instance.kind.meter.countError()
+            count(error, in: method, of: instance)
             throw error
         }
     }
@@ -74,21 +74,21 @@ extension CallServer {
     /// - Returns: its encoded result.
     @inline(__always)
     func invoke(_ call: WireCall) async throws -> [UInt8] {
-        let timing = beginTiming(call.instance)
-        defer { end(timing, of: call.instance) }
+        let timing = beginTiming(call.method, of: call.instance)
+        defer { end(timing, in: call.method, of: call.instance) }
         do {
             if intercepts || call.instance.kind.watchesTurns { return try await invokeSurrounded(call) }
             return try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
         } catch {
-            call.instance.kind.meter.countError()
+            count(error, in: call.method, of: call.instance)
             throw error
         }
     }
 
     /// Runs the method of a local cast.
     func invoke(_ cast: LocalCast, on instance: Instance) async throws {
-        let timing = beginTiming(instance)
-        defer { end(timing, of: instance) }
+        let timing = beginTiming(cast.method, of: instance)
+        defer { end(timing, in: cast.method, of: instance) }
         do {
             guard intercepts || instance.kind.watchesTurns else {
                 return try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
@@ -97,7 +97,7 @@ extension CallServer {
                 try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
             }
         } catch {
-            instance.kind.meter.countError()
+            count(error, in: cast.method, of: instance)
             throw error
         }
     }
@@ -105,8 +105,8 @@ extension CallServer {
     /// Runs the method of a timer.
     func invoke(_ method: MethodPlan, on instance: Instance, bytes: [UInt8]) async throws {
         if method.name == KeptTimer.expiryMethod { return expire(entity: instance) }
-        let timing = beginTiming(instance)
-        defer { end(timing, of: instance) }
+        let timing = beginTiming(method, of: instance)
+        defer { end(timing, in: method, of: instance) }
         do {
             try await supervise(method, of: instance, isCall: false) {
                 try await chain(around: method, of: instance, isCast: false).run {
@@ -114,7 +114,7 @@ extension CallServer {
                 }
             }
         } catch {
-            instance.kind.meter.countError()
+            count(error, in: method, of: instance)
             throw error
         }
     }
@@ -176,15 +176,20 @@ extension CallFrame {
 }
 
 extension CallServer {
-    /// Counts a turn. Pass the result to `end(_:of:)`.
+    /// Counts a turn. Pass the result to `end(_:in:of:)`.
     @inline(__always)
-    func beginTiming(_ instance: Instance) -> Observatory.Timing? {
-        let weight = instance.kind.meter.count()
+    func beginTiming(_ method: MethodPlan, of instance: Instance) -> Observatory.Timing? {
+        let weight = method.meter.count()
         return weight == 0 ? nil : observatory.begin(instance, weight: weight)
     }
 
     @inline(__always)
-    func end(_ timing: Observatory.Timing?, of instance: Instance) {
-        if let timing { observatory.end(timing, of: instance) }
+    func end(_ timing: Observatory.Timing?, in method: MethodPlan, of instance: Instance) {
+        if let timing { observatory.end(timing, on: method.meter, of: instance) }
+    }
+
+    @inline(never)
+    private func count(_ error: any Error, in method: MethodPlan, of instance: Instance) {
+        method.meter.countError(isDeclared: instance.kind.errors.contains(error))
     }
 }

@@ -15,7 +15,6 @@ final class KindPlan: Sendable {
     /// See ``ActivityReport/method``. The process's record answers it.
     private let reportMethod: MethodPlan
     let errors: ErrorForms
-    let meter = CallMeter()
     /// How state is handed over between instances; `nil` if the kind has no handover.
     let handover: HandoverPlan?
     /// How state is replicated; `nil` if the kind is not replicated.
@@ -101,6 +100,12 @@ final class KindPlan: Sendable {
             $0.name == name
         }
             ?? entity?.edits.first { $0.name == name }
+    }
+
+    /// The kind's own methods, and the library's.
+    var allMethods: [MethodPlan] {
+        let library: [MethodPlan?] = [reportMethod, entity?.presence, entity?.step]
+        return Array(methods.values) + library.compactMap(\.self) + (entity?.edits ?? [])
     }
 
     /// Logs a likely mistake, once.

@@ -29,6 +29,9 @@ final class MethodPlan: Sendable {
     /// A turn this long has waited. It is several ticks of the coarse clock, and more than a usual time slice.
     private static let slowTurn: Duration = .milliseconds(50)
     let times = Mutex(TurnTimes())
+    let meter = CallMeter()
+    /// Its calls inside transactions. The kind's figures leave them out, because they have the transaction's turn.
+    let transactionMeter = CallMeter()
     private let quickTurns = Atomic<Int>(0)
     private let execution: ExecutionPlan?
     private let resultForm: (any ResultForm)?

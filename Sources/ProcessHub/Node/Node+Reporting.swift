@@ -91,7 +91,8 @@ extension Node {
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
             orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)),
-            activities: activities, overloads: calls.admissions.watch.current, strangers: strangers)
+            activities: activities, overloads: calls.admissions.watch.current, strangers: strangers,
+            methods: observatory.methods.withLock { $0 }.loads)
     }
 
     private var strangers: [String] {

@@ -115,8 +115,8 @@ extension Node {
             return memory.moves
         }
         calls.observatory.loads.withLock { $0.step(at: now) }
-        let kinds = calls.kinds.all.compactMap { $0.kind.isSystem ? nil : $0.meter.take(as: $0.kind.rawValue) }
-            .sorted { $0.calls > $1.calls }
+        let plans = calls.kinds.all
+        let kinds = calls.observatory.methods.withLock { $0.step(plans) }.sorted { $0.calls > $1.calls }
         let time = Double(max(1, now - last.elapsed))
         let sample = NodeSample(
             node: name.rawValue, time: Observatory.now, seconds: time / 1e9,

@@ -28,6 +28,7 @@ final class Observatory: Sendable {
 
     let name: NodeName
     let memory = Mutex(Memory())
+    let methods = Mutex(MethodTable())
     let loads = Mutex(LoadTable(at: Clock.elapsedNanoseconds()))
 
     init(of name: NodeName) { self.name = name }
@@ -45,9 +46,9 @@ extension Observatory {
     }
 
     @inline(never)
-    func end(_ timing: Timing, of instance: Instance) {
+    func end(_ timing: Timing, on meter: CallMeter, of instance: Instance) {
         let time = Clock.elapsedNanoseconds() &- timing.began
-        instance.kind.meter.record(time, weight: timing.weight)
+        meter.record(time, weight: timing.weight)
         loads.withLock { $0.add(nanoseconds: time &* Int64(timing.weight), to: instance.id) }
     }
 }

@@ -90,6 +90,10 @@ extension Transactions: TransactionHost {
             throw HubError(
                 .unknownMethod, "\(kind.kind) has no method \(kept.method) on \(name)", outcome: .notExecuted)
         }
+        let meter = method.transactionMeter
+        let weight = meter.count()
+        let began = Clock.elapsedNanoseconds()
+        defer { if weight > 0 { meter.record(Clock.elapsedNanoseconds() &- began, weight: weight) } }
         var hasRun = false
         do {
             try await calls.server.chain(around: method, of: instance, isCast: false).run {
@@ -98,7 +102,9 @@ extension Transactions: TransactionHost {
                     _ = try await method.call(on: instance.actor, bytes: kept.arguments, codec: codec)
                 }
             }
-        } catch let error where !(error is CallRefused || error is ArgumentFault || error is RemoteError) {
+        } catch {
+            meter.countError(isDeclared: kind.errors.contains(error))
+            if error is CallRefused || error is ArgumentFault || error is RemoteError { throw error }
             guard let form = kind.errors.encoded(error, with: codec), form.bytes.count <= Limits.keptReplyBytes else {
                 throw kind.described(error, logger)
             }

@@ -2,20 +2,14 @@
 
 internal import Synchronization
 
-/// Counts the turns of one kind and times some of them. A turn that is not timed costs one atomic addition.
+/// Counts the turns of one method and times some of them. A turn that is not timed costs one atomic addition.
 final class CallMeter: Sendable {
-    private struct Times {
-        /// Weighted turns by their nanoseconds, in four buckets for each power of two. Empty until one is timed.
-        var buckets: [Int] = []
-        var count = 0
-        var nanoseconds = 0.0
-        var longest: Int64 = 0
-    }
-
     private let calls = Atomic(0)
     private let errors = Atomic(0)
+    private let refusals = Atomic(0)
     private let isSlow = Atomic(false)
-    private let times = Mutex(Times())
+    /// Has only the times.
+    private let timed = Mutex(CallTally())
 
     /// Counts a turn.
     ///
@@ -29,37 +23,72 @@ final class CallMeter: Sendable {
         return hash &>> (32 &- ObservationLimits.samplingBits) == 0 ? 1 &<< Int(ObservationLimits.samplingBits) : 0
     }
 
-    func countError() { errors.wrappingAdd(1, ordering: .relaxed) }
-
-    func record(_ nanoseconds: Int64, weight: Int) {
-        times.withLock { times in
-            if times.buckets.isEmpty { times.buckets = Array(repeating: 0, count: 4 * Int64.bitWidth) }
-            times.buckets[Self.bucket(of: nanoseconds)] += weight
-            times.count += weight
-            times.nanoseconds += Double(nanoseconds) * Double(weight)
-            times.longest = max(times.longest, nanoseconds)
-            isSlow.store(
-                times.nanoseconds > ObservationLimits.slowNanoseconds * Double(times.count), ordering: .relaxed)
+    /// - Parameter isDeclared: whether the kind lists the error's type, which makes it a refusal.
+    func countError(isDeclared: Bool) {
+        if isDeclared {
+            refusals.wrappingAdd(1, ordering: .relaxed)
+        } else {
+            errors.wrappingAdd(1, ordering: .relaxed)
         }
     }
 
-    /// Returns what was counted since the last time; `nil` if nothing was.
-    func take(as kind: String) -> NodeSample.Kind? {
-        var sample = NodeSample.Kind(
-            kind: kind, calls: calls.exchange(0, ordering: .relaxed), errors: errors.exchange(0, ordering: .relaxed))
-        let times = times.withLock { times in
-            defer { times = Times() }
-            return times
+    func record(_ nanoseconds: Int64, weight: Int) {
+        timed.withLock { tally in
+            tally.record(nanoseconds, weight: weight)
+            isSlow.store((tally.mean ?? 0) * 1e9 > ObservationLimits.slowNanoseconds, ordering: .relaxed)
         }
-        guard times.count > 0 else { return sample.calls + sample.errors > 0 ? sample : nil }
-        var slower = times.count / 100
-        let bucket = times.buckets.lastIndex { count in
+    }
+
+    /// Returns what was counted since the last time.
+    func take() -> CallTally {
+        var tally = timed.withLock { exchange(&$0, with: CallTally()) }
+        tally.calls = calls.exchange(0, ordering: .relaxed)
+        tally.errors = errors.exchange(0, ordering: .relaxed)
+        tally.refusals = refusals.exchange(0, ordering: .relaxed)
+        return tally
+    }
+}
+
+/// The counts and times of some turns.
+struct CallTally: Sendable {
+    var calls = 0
+    var errors = 0
+    var refusals = 0
+    /// Weighted turns by their nanoseconds, in four buckets for each power of two.
+    private var buckets: [Int: Int] = [:]
+    private var weight = 0
+    private var nanoseconds = 0.0
+    private var longest: Int64 = 0
+
+    var isEmpty: Bool { calls + errors + refusals + weight == 0 }
+
+    /// In seconds, like `p99`; `nil` if no timed turn has ended.
+    var mean: Double? { weight > 0 ? nanoseconds / Double(weight) / 1e9 : nil }
+
+    var p99: Double? {
+        var slower = weight / 100
+        for (bucket, count) in buckets.sorted(by: { $0.key > $1.key }) {
             slower -= count
-            return slower < 0
+            if slower < 0 { return min(Self.end(of: bucket), Double(longest)) / 1e9 }
         }
-        sample.mean = times.nanoseconds / Double(times.count) / 1e9
-        sample.p99 = min(Self.end(of: bucket ?? 0), Double(times.longest)) / 1e9
-        return sample
+        return nil
+    }
+
+    mutating func add(_ other: CallTally) {
+        calls += other.calls
+        errors += other.errors
+        refusals += other.refusals
+        buckets.merge(other.buckets, uniquingKeysWith: +)
+        weight += other.weight
+        nanoseconds += other.nanoseconds
+        longest = max(longest, other.longest)
+    }
+
+    fileprivate mutating func record(_ time: Int64, weight: Int) {
+        buckets[Self.bucket(of: time), default: 0] += weight
+        self.weight += weight
+        nanoseconds += Double(time) * Double(weight)
+        longest = max(longest, time)
     }
 
     private static func bucket(of nanoseconds: Int64) -> Int {

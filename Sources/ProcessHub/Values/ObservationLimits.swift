@@ -8,6 +8,10 @@ package enum ObservationLimits {
     package static let samples = 360
     /// The busiest kinds that a sample has.
     static let sampledKinds = 16
+    /// The steps that the figures by method cover: five minutes.
+    static let methodSteps = 30
+    /// The methods that a report lists.
+    package static let shownMethods = 100
     /// The members that get a copy of each sample, so that the graphs of a dead node remain.
     static let sampleKeepers = 2
     /// The samples of other nodes that a node keeps.
@@ -16,10 +20,10 @@ package enum ObservationLimits {
     static let samplesPerMessage = 120
     /// How long a node spends on passing samples on, in one step or when it leaves.
     static let copyingTime: Duration = .seconds(2)
-    /// In each step, this many calls of a kind are timed. Of the rest, one in 2 to the power of `samplingBits` is.
+    /// In each step, this many calls of a method are timed. Of the rest, one in 2 to the power of `samplingBits` is.
     static let timedCalls = 1_024
     static let samplingBits: UInt32 = 6
-    /// All calls of a kind are timed while they take this long on average, because timing then costs next to nothing.
+    /// All calls of a method are timed while they take this long on average, as timing then costs next to nothing.
     static let slowNanoseconds = 200_000.0
     /// The processes whose calls are counted in one step. When the table is full, its quieter half is dropped.
     static let countedProcesses = 512

@@ -31,6 +31,7 @@ package struct NodeReport: Codable, Sendable {
     package var overloads: [Overload]?
     /// Some of the nodes that use its store, and are no members.
     package var strangers: [String]?
+    package var methods: [MethodLoad]?
 }
 
 /// One reason for which a node refuses calls.

@@ -14,16 +14,26 @@ struct ObservationTests {
         let weights = (0..<100_000).map { _ in meter.count() }
         #expect(weights.count { $0 > 0 } < 3_000)
         #expect(abs(weights.reduce(0, +) - 100_000) < 1_000)
-        #expect(meter.take(as: "k")?.calls == 100_000 && meter.take(as: "k") == nil)
+        #expect(meter.take().calls == 100_000 && meter.take().isEmpty)
     }
 
     @Test("the 99th percentile is within a quarter of the truth, and slow calls are all timed")
-    func percentile() throws {
+    func percentile() {
         let meter = CallMeter()
         for milliseconds in Int64(1)...1_000 { meter.record(milliseconds * 1_000_000, weight: 1) }
         #expect((0..<5_000).allSatisfy { _ in meter.count() == 1 })
-        let sample = try #require(meter.take(as: "k"))
+        let sample = meter.take()
         #expect((0.99...1.24).contains(sample.p99 ?? 0) && (0.50...0.51).contains(sample.mean ?? 0))
+    }
+
+    @Test("the loads of a method add up, and a rare method with errors stays in the bounded list")
+    func methods() {
+        let busy = (0..<200).map { MethodLoad(kind: "k", method: "m\($0)", calls: 99, errors: 0, refusals: 9) }
+        let one = MethodLoad(kind: "k", method: "rare", calls: 3, errors: 1, refusals: 0, mean: 1, p99: 7)
+        let other = MethodLoad(kind: "k", method: "rare", calls: 1, errors: 0, refusals: 1, mean: 5, p99: 5)
+        let all = MethodLoad.ranked(busy + [one, other])
+        #expect(all.count == ObservationLimits.shownMethods)
+        #expect(all[0] == MethodLoad(kind: "k", method: "rare", calls: 4, errors: 1, refusals: 1, mean: 2, p99: 7))
     }
 
     @Test("a hot process stays in the bounded table among many others, until two steps have passed")

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// The calls of each method in the last steps. Only the methods that the program has can be in it.
+struct MethodTable {
+    private struct Key: Hashable {
+        let kind: ProcessKind
+        let method: MethodName
+    }
+
+    private var steps: [[Key: CallTally]] = []
+
+    /// Ends a step, and empties the meters.
+    ///
+    /// - Returns: the step's sums by kind.
+    mutating func step(_ kinds: [KindPlan]) -> [NodeSample.Kind] {
+        var step: [Key: CallTally] = [:]
+        var sums: [ProcessKind: CallTally] = [:]
+        for method in kinds.flatMap(\.allMethods) where !method.kind.isSystem {
+            var tally = method.meter.take()
+            if !tally.isEmpty { sums[method.kind, default: CallTally()].add(tally) }
+            tally.add(method.transactionMeter.take())
+            if !tally.isEmpty { step[Key(kind: method.kind, method: method.name), default: CallTally()].add(tally) }
+        }
+        steps = steps.suffix(ObservationLimits.methodSteps - 1) + [step]
+        return sums.map {
+            NodeSample.Kind(kind: $0.rawValue, calls: $1.calls, errors: $1.errors, mean: $1.mean, p99: $1.p99)
+        }
+    }
+
+    var loads: [MethodLoad] {
+        var sums: [Key: CallTally] = [:]
+        for (key, tally) in steps.joined() { sums[key, default: CallTally()].add(tally) }
+        let all = sums.map { key, sum in
+            MethodLoad(
+                kind: key.kind.rawValue, method: key.method.rawValue, calls: sum.calls, errors: sum.errors,
+                refusals: sum.refusals, mean: sum.mean, p99: sum.p99)
+        }
+        return MethodLoad.ranked(all)
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import Foundation
+import HubAdmin
+import NIOHTTP1
+import ProcessHub
+import TestSupport
+import Testing
+
+@testable import phub
+
+@Suite("Overview of the application", .live)
+struct ApplicationOverviewTests {
+    distributed actor Kiosk: Entity {
+        struct SoldOut: Error, Codable {}
+        struct Bug: Error {}
+        struct State: Codable, Sendable { var sold = 0 }
+
+        static var errors: [any (Error & Codable & Sendable).Type] { [SoldOut.self] }
+        var state = State()
+
+        distributed func sell(_ count: Int) throws {
+            if count < 0 { throw Bug() }
+            if count > 9 { throw SoldOut() }
+            state.sold += count
+        }
+
+        distributed func reset() { state.sold = 0 }
+    }
+
+    private func withKiosks(_ body: @Sendable (AdminCluster) async throws -> Void) async throws {
+        let store = MemoryStore()
+        try await AdminCluster.run(["a", "b"]) {
+            $0.processes.append(Kiosk.self)
+            $0.store = store
+        } _: {
+            try await body($0)
+        }
+    }
+
+    private func overview(_ cluster: AdminCluster) async throws -> OverviewAnswer {
+        try await cluster.client.ask(OverviewAnswer.self, .GET, ["v1", "overview"])
+    }
+
+    @Test("calls are counted by method for five minutes, and a declared refusal is no error")
+    func methods() async throws {
+        try await withKiosks { cluster in
+            for hub in cluster.hubs {
+                for count in [1, 10, 10, -1] { try? await hub[Kiosk.self, "k"].sell(count) }
+                try await hub[Kiosk.self, "k"].reset()
+            }
+            for hub in cluster.hubs { hub.node.takeSample() }
+            let methods = try await ask(until: { $0.count == 2 }) { try await overview(cluster).methods ?? [] }
+            #expect(methods.map(\.method) == ["sell(_:)", "reset()"])
+            #expect(methods.map { [$0.calls, $0.errors, $0.refusals] } == [[8, 2, 4], [2, 0, 0]])
+            #expect(methods.allSatisfy { $0.p99 != nil })
+            try await ask(until: { $0 == 2 }) { () -> Int in
+                await cluster.hubs[0].node.samples(after: 0).flatMap(\.kinds).map(\.errors).reduce(0, +)
+            }
+            for hub in cluster.hubs { for _ in 0..<30 { hub.node.takeSample() } }
+            #expect(try await overview(cluster).methods == [])
+        }
+    }
+}
