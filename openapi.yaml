@@ -139,6 +139,16 @@ paths:
                         refusals: {type: integer, description: Calls that threw an error which the kind declares}
                         mean: {type: number, description: Seconds in the method}
                         p99: {type: number, description: The highest 99th percentile of any node}
+                  deploys:
+                    description: When a node started with another label `version` than the node before it; oldest first
+                    type: array
+                    maxItems: 31
+                    items:
+                      type: object
+                      required: [release, time]
+                      properties:
+                        release: {type: string}
+                        time: {$ref: "#/components/schemas/Time"}
                   busiest: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
                   queues: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
                   events: {$ref: "#/components/schemas/PastEvents"}
@@ -1424,7 +1434,7 @@ components:
         type: object
         required: [event, time, node, count, text, isBad]
         properties:
-          event: {type: string, examples: [died, started, moved, failed]}
+          event: {type: string, examples: [died, deployed, edited, started, moved, failed]}
           time: {$ref: "#/components/schemas/Time"}
           node: {type: string}
           hub: {type: string}

@@ -62,4 +62,18 @@ struct ApplicationOverviewTests {
             #expect(try await overview(cluster).methods == [])
         }
     }
+
+    @Test("the recent events have an edit, but neither its preview nor a wake")
+    func events() async throws {
+        try await withKiosks { cluster in
+            try await cluster.hubs[0][Kiosk.self, "k"].sell(1)
+            let path = "/v1/processes/Kiosk:k/edit"
+            let preview = try await cluster.send(.POST, path + "?preview=true", #"{"set": {"sold": 5}}"#).text
+            let revision = try JSONDecoder().decode(EditAnswer.self, from: Data(preview.utf8)).revision
+            let edit = #"{"revision": "\#(revision)", "set": {"sold": 5}}"#
+            #expect(try await cluster.send(.POST, path, edit).status == 200)
+            let events = try await overview(cluster).events.filter { $0.id != nil && $0.event != "moved" }
+            #expect(events.map(\.text) == ["The state of Kiosk:k was edited"])
+        }
+    }
 }

@@ -33,6 +33,13 @@ package struct OverviewAnswer: Codable, Sendable {
     package var activities: [ShownActivityLoad]?
     /// Of the members that count by method. Earlier releases leave it out.
     package var methods: [MethodLoad]?
+    /// Oldest first. Earlier releases leave it out.
+    package var deploys: [ShownDeploy]?
+}
+
+package struct ShownDeploy: Codable, Hashable, Sendable {
+    package var release: String
+    package var time: String
 }
 
 /// What a member says of itself.

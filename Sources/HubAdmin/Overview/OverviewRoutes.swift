@@ -43,6 +43,9 @@ struct OverviewRoutes: Sendable {
         }
         let (living, dead) = node.shownMembers(counts, dead: all.flatMap(\.dead))
         let failing = failing(all.flatMap(\.failing), all.flatMap { $0.stalled ?? [] })
+        let deploys = ReleaseStart.deploys(among: all.flatMap { $0.releases ?? [] })
+        // Nodes up to 1.3 report their wakes.
+        let events = all.flatMap(\.events).filter { $0.sort != PastEvent.Sort.started.rawValue }
         return OverviewAnswer(
             cluster: node.clusterName.rawValue, time: ShownTime.now, access: access?.rawValue,
             nodes: living.map { $0.with(reports[NodeName($0.name)]) }, dead: dead, failing: failing,
@@ -58,13 +61,14 @@ struct OverviewRoutes: Sendable {
             crashCosts: node.hubs.flatMap { hub in
                 hub.kinds.map { "\($0) in hub \(hub.id) loses \(hub.crashCost(of: $0))." }
             },
-            events: all.flatMap(\.events).shown,
+            events: (events + deploys).shown,
             stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) },
             orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)),
             deadLetterCount: await letters,
             activities: ShownActivityLoad.all(
                 in: all.compactMap(\.activities), at: HubClock().now.since1970.wholeNanoseconds / 1_000_000),
-            methods: MethodLoad.ranked(all.flatMap { $0.methods ?? [] }))
+            methods: MethodLoad.ranked(all.flatMap { $0.methods ?? [] }),
+            deploys: deploys.map { ShownDeploy(release: $0.detail ?? "", time: ShownTime.text($0.time)) })
     }
 
     /// The processes whose troubles the members report, and those that are down or quarantined without a report.

@@ -30,6 +30,8 @@ extension ShownPastEvent {
         case .died: "\(node) died: \(detail)"
         case .partitioned: "\(node) has no quorum and runs no processes: it sees \(detail)"
         case .reunited: "\(node) has a quorum: it sees \(detail)"
+        case .deployed: "Release \(detail) was deployed, first on \(node)"
+        case .edited: "The state of \(who) was edited\(detail.isEmpty ? "" : " with the token \(detail)")"
         case .started: "\(who) started on \(node)"
         case .restarted: "\(who) restarted on \(node)"
         case .recovered: "\(who) went on at \(node) after a node was lost"

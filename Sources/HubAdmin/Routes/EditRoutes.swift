@@ -92,6 +92,7 @@ extension AdminRequest {
         do {
             let value = try await body(&log)
             log.notice("\(deed) is done")
+            hub.noteEdit(of: id, by: grant == nil ? nil : tokenName)
             return value
         } catch {
             let fault = AdminFault(error)

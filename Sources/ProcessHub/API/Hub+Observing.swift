@@ -22,6 +22,11 @@ extension Hub {
         return answers.values.flatMap(\.events)
     }
 
+    /// Adds an edit to this node's recent events. `token` is the name of a scoped token.
+    package func noteEdit(of child: ChildID, by token: String?) {
+        node.calls.observatory.noteEdit(of: child, in: id, by: token)
+    }
+
     /// Why a trap keeps a child from running, and whether that lasts until an operator or a release ends it.
     package func ban(of id: ChildID, _ kind: ProcessKind) -> (reason: String, isQuarantine: Bool)? {
         runtime.calls.bans[self.id].ban(of: id, kind).map { ($0.reason, $0.cause != .backoff) }

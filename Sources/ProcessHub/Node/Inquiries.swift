@@ -26,9 +26,9 @@ enum Inquiry: Codable, Sendable {
     /// For each process, why this node hosts it and cannot start it, if its release cannot read it
     case unreadable([ProcessID])
     /// No answer
-    case keep(NodeSample, Sampler.Source)
+    case keep(NodeSample, Sampler.Source, releases: [ReleaseStart]?)
     /// Whether they are kept
-    case keepAll([NodeSample], Sampler.Source)
+    case keepAll([NodeSample], Sampler.Source, releases: [ReleaseStart]?)
 }
 
 /// A node's open questions to its members. They travel as messages of a machine of their own.

@@ -52,8 +52,9 @@ extension Node {
     {
         for first in stride(from: 0, to: samples.count, by: ObservationLimits.samplesPerMessage) {
             let part = Array(samples[first...].prefix(ObservationLimits.samplesPerMessage))
+            let inquiry = Inquiry.keepAll(part, source, releases: calls.observatory.releases)
             let time = Clock.elapsed().duration(to: end)
-            guard time > .zero, let isKept: Bool = try? await ask(keeper, .keepAll(part, source), within: time), isKept
+            guard time > .zero, let isKept: Bool = try? await ask(keeper, inquiry, within: time), isKept
             else { return false }
         }
         return true

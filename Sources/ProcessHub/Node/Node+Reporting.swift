@@ -42,10 +42,13 @@ extension Node {
             return try encoded(
                 Dictionary(uniqueKeysWithValues: (childCounts.running[name] ?? [:]).map { ($0.rawValue, $1) }))
         case .unreadable(let ids): return try encoded(ids.map(reasonOfUnreadable))
-        case .keep(let sample, let source):
+        case .keep(let sample, let source, let releases):
+            observatory.learn(releases ?? [])
             _ = sampler.keep([sample], of: source, as: name)
             return []
-        case .keepAll(let samples, let source): return try encoded(sampler.keep(samples, of: source, as: name))
+        case .keepAll(let samples, let source, let releases):
+            observatory.learn(releases ?? [])
+            return try encoded(sampler.keep(samples, of: source, as: name))
         }
     }
 
@@ -92,7 +95,7 @@ extension Node {
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
             orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)),
             activities: activities, overloads: calls.admissions.watch.current, strangers: strangers,
-            methods: observatory.methods.withLock { $0 }.loads)
+            methods: observatory.methods.withLock { $0 }.loads, releases: observatory.releases)
     }
 
     private var strangers: [String] {

@@ -73,6 +73,7 @@ extension Node {
         for seed in addedSeeds.withLock({ $0 }) where !settings.seeds.contains(seed) { dial(seed) }
         Watchdog.shared.watch(self)
         calls.observatory.note(.joined(name, calls.incarnation))
+        if let release = traits.labels["version"] { calls.observatory.noteStart(of: release) }
         sampleFromNowOn()
         let hubs = components.begin { membership.post(.hubStarted($0)) }
         lifecycle.begin(listeningAt: bound)

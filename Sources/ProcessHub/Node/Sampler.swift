@@ -124,7 +124,7 @@ extension Node {
             moves: moves, storeLag: storeLag.seconds, kinds: Array(kinds.prefix(ObservationLimits.sampledKinds)))
         sampler.add(sample)
         for keeper in sampleSource.keepers(among: members).prefix(ObservationLimits.sampleKeepers) {
-            tell(.keep(sample, sampleSource), to: keeper.node)
+            tell(.keep(sample, sampleSource, releases: calls.observatory.releases), to: keeper.node)
         }
         for hub in hubs { probeStore(of: hub.runtime, at: now) }
     }

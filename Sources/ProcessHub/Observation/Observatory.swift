@@ -16,6 +16,8 @@ final class Observatory: Sendable {
         /// Why the last start of a process failed, if this release cannot read its state or its arguments.
         var unreadable: [ProcessID: String] = [:]
         var dead: [NodeName: DeadNode] = [:]
+        var ownStart: ReleaseStart?
+        var otherStarts: [ReleaseStart] = []
         /// The moves since the last sample.
         var moves = 0
     }
@@ -87,6 +89,8 @@ extension Observatory {
         case .unknownKind, .nodeLeaves: break
         }
     }
+
+    func noteEdit(of child: ChildID, in hub: HubID, by token: String?) { add(.edited, child, in: hub, token) }
 
     private func note(_ unreadable: String?, of child: ChildID, in hub: HubID) {
         memory.withLock { memory in
@@ -173,6 +177,24 @@ extension Observatory {
                 memory.dead[oldest.key] = nil
             }
             memory.dead[node] = DeadNode(name: node.rawValue, incarnation: "\(incarnation)", time: event.time, why: why)
+        }
+    }
+}
+
+// MARK: - Releases
+
+extension Observatory {
+    /// Members pass them on with their samples, because a deploy replaces all nodes that have seen it begin.
+    var releases: [ReleaseStart] { memory.withLock { $0.otherStarts + [$0.ownStart].compactMap(\.self) } }
+
+    func noteStart(of release: String) {
+        memory.withLock { $0.ownStart = ReleaseStart(release: release, node: name.rawValue, time: Self.now) }
+    }
+
+    func learn(_ releases: [ReleaseStart]) {
+        memory.withLock { memory in
+            let known = memory.otherStarts + [memory.ownStart].compactMap(\.self)
+            memory.otherStarts = ReleaseStart.changes(among: known + releases)
         }
     }
 }

@@ -25,8 +25,8 @@ struct RecentEvents {
             next = (next + 1) % single.count
         }
         switch sort {
-        // These accompany every move and every failure.
-        case .ended, .restarted: break
+        // These accompany every wake, move and failure.
+        case .started, .ended, .restarted: break
         case .failed: fold(event, within: ObservationLimits.failingMilliseconds) { $0.id == event.id }
         case .trapped, .quarantined: Self.append(event, to: &folded)
         default: fold(event, within: ObservationLimits.foldMilliseconds) { $0.detail == event.detail }

@@ -40,6 +40,8 @@ package enum ObservationLimits {
     static let unreadableLog: Duration = .seconds(60)
     static let errorBytes = 1_024
     static let deadNodes = 256
+    /// The changes of release that are remembered.
+    static let releases = 32
     /// The length of the list of recent events, and of the history of one process.
     package static let events = 100
     /// The events of single processes that are kept for their histories.

@@ -32,6 +32,7 @@ package struct NodeReport: Codable, Sendable {
     /// Some of the nodes that use its store, and are no members.
     package var strangers: [String]?
     package var methods: [MethodLoad]?
+    package var releases: [ReleaseStart]?
 }
 
 /// One reason for which a node refuses calls.
@@ -132,8 +133,8 @@ package struct ActivityLoad: Codable, Hashable, Sendable {
 /// Something that happened to a node, to a process, or to several processes in a row.
 package struct PastEvent: Codable, Hashable, Sendable {
     package enum Sort: String, Sendable, CaseIterable {
-        case joined, left, died, partitioned, reunited
-        case started, restarted, recovered, moved, notMoved, ended, failed, trapped, quarantined, duplicated
+        case joined, left, died, partitioned, reunited, deployed
+        case started, restarted, recovered, moved, notMoved, ended, failed, trapped, quarantined, duplicated, edited
     }
 
     /// The name of a ``Sort``, or of one that only a later release has.
@@ -144,7 +145,7 @@ package struct PastEvent: Codable, Hashable, Sendable {
     /// The process, or the last of several.
     package var id: String?
     package var count = 1
-    /// An error, a cause, or the target of a move.
+    /// An error, a cause, the target of a move, a release, or the name of an editor's token.
     package var detail: String?
     /// Set if several nodes report the event, and the same on each.
     package var key: String?

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import HubWire
 import Synchronization
 import Testing
 
@@ -64,5 +65,28 @@ struct ObservationTests {
         #expect(memory.events.recent.first?.sort == "died")
         #expect(memory.events.history(of: "p-0", in: "h").isEmpty)
         #expect(memory.events.history(of: "p-4999", in: "h").count == 1)
+    }
+
+    @Test("a deploy and its rollback are one event each, however many nodes start or report them")
+    func deploys() {
+        let starts = ["41", "41", "42", "42", "41", "41"].enumerated().map {
+            ReleaseStart(release: $1, node: "n\($0)", time: Int64($0))
+        }
+        #expect(ReleaseStart.deploys(among: starts + starts).map(\.node) == ["n2", "n4"])
+        let observatory = Observatory(of: "a")
+        observatory.noteStart(of: "43")
+        observatory.learn(starts)
+        #expect(ReleaseStart.deploys(among: observatory.releases).map(\.detail) == ["42", "41", "43"])
+        observatory.learn((10..<999).map { ReleaseStart(release: "\($0)", node: "n", time: $0) })
+        #expect(observatory.releases.count == ObservationLimits.releases + 1)
+    }
+
+    @Test("nodes that pass on no releases still exchange samples with those that do")
+    func earlierRelease() throws {
+        enum Earlier: Codable { case keepAll([NodeSample], Sampler.Source) }
+        let source = Sampler.Source(node: "a", incarnation: 1)
+        let new = Inquiry.keepAll([], source, releases: [ReleaseStart(release: "1", node: "a", time: 1)])
+        _ = try ValueDecoder().decode(Earlier.self, from: ValueEncoder().encode(new))
+        _ = try ValueDecoder().decode(Inquiry.self, from: ValueEncoder().encode(Earlier.keepAll([], source)))
     }
 }
