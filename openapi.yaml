@@ -1426,6 +1426,18 @@ components:
         callsPerSecond: {type: number}
         busy: {type: number, description: The seconds that its methods run in each second}
         waiting: {type: integer, description: The calls in its queue now}
+    Timer:
+      type: object
+      required: [name, method, due, nextAttempt, failures]
+      properties:
+        name: {type: string}
+        method: {type: string}
+        due: {$ref: "#/components/schemas/Time"}
+        nextAttempt: {$ref: "#/components/schemas/Time"}
+        periodSeconds: {type: number}
+        rule: {type: string, description: Of a timer with a calendar, examples: ["every Monday at 09:00 (Europe/Berlin)"]}
+        failures: {type: integer}
+        lastError: {type: string}
     PastEvents:
       description: Newest first
       type: array
@@ -1484,17 +1496,7 @@ components:
                   nextAttempt: {$ref: "#/components/schemas/Time"}
             timers:
               type: array
-              items:
-                type: object
-                required: [name, method, due, nextAttempt, failures]
-                properties:
-                  name: {type: string}
-                  method: {type: string}
-                  due: {$ref: "#/components/schemas/Time"}
-                  nextAttempt: {$ref: "#/components/schemas/Time"}
-                  periodSeconds: {type: number}
-                  failures: {type: integer}
-                  lastError: {type: string}
+              items: {$ref: "#/components/schemas/Timer"}
             sends:
               type: array
               items: {$ref: "#/components/schemas/Send"}

@@ -11,6 +11,8 @@ package struct ShownPending: Codable, Hashable, Sendable {
         /// Later than `due` if its method has failed.
         package var nextAttempt: String
         package var periodSeconds: Double?
+        /// A calendar's rule, in words.
+        package var rule: String?
         package var failures: Int
         package var lastError: String?
     }
@@ -59,7 +61,8 @@ extension ShownPending {
         let timers = pending.timers.map {
             Timer(
                 name: $0.name, method: $0.method.rawValue, due: text($0.due), nextAttempt: text($0.nextAttempt),
-                periodSeconds: $0.period.map { $0 / .seconds(1) }, failures: $0.failures, lastError: $0.lastError)
+                periodSeconds: $0.period.map { $0 / .seconds(1) }, rule: $0.rule, failures: $0.failures,
+                lastError: $0.lastError)
         }
         let sends = pending.sends.map(Send.init)
         let activities = pending.activities.map {

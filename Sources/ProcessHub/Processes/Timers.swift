@@ -192,8 +192,13 @@ public struct ScheduledTimer: Hashable, Sendable {
     public let lastError: String?
     /// When its method is called next, which is after `due` if it has failed.
     public let nextAttempt: HubClock.Instant
+    private let calendar: [UInt8]
+
+    /// The rule of a timer with a calendar, in words.
+    package var rule: String? { CalendarRule.words(for: calendar) }
 
     init(_ timer: KeptTimer) {
+        calendar = timer.calendar
         (name, method, period) = (timer.name, timer.call.method, timer.period)
         (failures, lastError) = (timer.failures.count, timer.failures.count > 0 ? timer.failures.last : nil)
         due = HubClock.Instant(since1970: .nanoseconds(timer.due))

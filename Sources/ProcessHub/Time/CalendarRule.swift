@@ -165,3 +165,45 @@ struct CalendarRule: Sendable {
 
     private func offset(at time: TimeInterval) -> TimeInterval { TimeInterval(zone.offset(at: Int64(time))) }
 }
+
+extension CalendarRule {
+    /// A timer's stored rule in words, such as `every Monday at 09:00 (Europe/Berlin)`; `nil` if it has none.
+    static func words(for bytes: [UInt8]) -> String? {
+        guard !bytes.isEmpty, let form = try? ValueDecoder().decode(Form.self, from: bytes),
+            let values = form.values ?? form.valuesFromEnd
+        else { return nil }
+        var rule = DateComponents()
+        for case ((let unit, let range), let value?) in zip(units, values) {
+            guard range.contains(value) else { return nil }
+            rule.setValue(value, for: unit)
+        }
+        let second = rule.second ?? 0
+        guard let minute = rule.minute else { return "every minute at second \(second)" }
+        let parts: [Int?] = [rule.hour, minute, second == 0 ? nil : second]
+        let time = parts.compactMap(\.self).map { $0 < 10 ? "0\($0)" : "\($0)" }.joined(separator: ":")
+        return "\(rule.hour == nil ? "every hour at minute" : "\(days(of: rule)) at") \(time) (\(form.zone))"
+    }
+
+    private static func days(of rule: DateComponents) -> String {
+        func nth(_ number: Int) -> String {
+            if number < 0 { return number == -1 ? "last" : "\(nth(-number)) to last" }
+            return "\(number)\(number / 10 == 1 || number % 10 > 3 ? "th" : ["th", "st", "nd", "rd"][number % 10])"
+        }
+        let weekday = rule.weekday.map { weekdays[$0 - 1] }
+        let month = rule.month.map { months[$0 - 1] }
+        let year = rule.year.map { " in \($0)" } ?? ""
+        let ordinal = rule.weekdayOrdinal.map { "the \(nth($0)) \(weekday ?? "seven days")" }
+        if let day = rule.day {
+            let condition = (ordinal ?? weekday).map { ", if on \($0)," } ?? ""
+            return "on the \(nth(day)) day of \(month ?? "every month")\(year)\(condition)"
+        }
+        if let ordinal { return "on \(ordinal) of \(month ?? "every month")\(year)" }
+        return "every \(weekday ?? "day")\(month.map { " of \($0)" } ?? "")\(year)"
+    }
+
+    private static let weekdays = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"]
+    private static let months = [
+        "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November",
+        "December",
+    ]
+}

@@ -22,7 +22,7 @@ extension ShownPending {
             error.map { count > 0 ? "; failed \(count) times: \($0)" : "; \($0)" } ?? ""
         }
         var lines = timers.map { timer in
-            let period = timer.periodSeconds.map { ", every \($0) s" } ?? ""
+            let period = timer.rule.map { ", \($0)" } ?? timer.periodSeconds.map { ", every \($0) s" } ?? ""
             let time = "\(timer.nextAttempt) (\(ShownTime.distance(of: timer.nextAttempt)))"
             return "timer \(timer.name): \(timer.method) at \(time)\(period)\(failed(timer.failures, timer.lastError))"
         }

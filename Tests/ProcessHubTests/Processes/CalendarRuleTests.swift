@@ -65,6 +65,26 @@ struct CalendarRuleTests {
         #expect(try ticks(rule, from: "\(day)T00:00:00Z", to: "\(day)T03:00:00Z").count == 180)
     }
 
+    @Test("a stored rule is put into words")
+    func words() throws {
+        func words(_ components: DateComponents) throws -> String? {
+            let rule = try CalendarRule(components, in: rules("Asia/Tokyo"))
+            return CalendarRule.words(for: try rule.timing(after: wall("2040-01-05T00:00:00Z")).bytes)
+        }
+        let table: [(DateComponents, String)] = [
+            (DateComponents(minute: 15), "every hour at minute 15"),
+            (DateComponents(hour: 9, second: 5), "every day at 09:00:05"),
+            (DateComponents(hour: 9, weekday: 2), "every Monday at 09:00"),
+            (DateComponents(day: -1), "on the last day of every month at 00:00"),
+            (DateComponents(year: 2041, month: 3, day: 22), "on the 22nd day of March in 2041 at 00:00"),
+            (DateComponents(weekday: 1, weekdayOrdinal: -2), "on the 2nd to last Sunday of every month at 00:00"),
+            (DateComponents(day: 13, weekday: 6), "on the 13th day of every month, if on Friday, at 00:00"),
+        ]
+        for (components, text) in table { #expect(try words(components) == "\(text) (Asia/Tokyo)") }
+        #expect(try words(DateComponents(second: 7)) == "every minute at second 7")
+        #expect(CalendarRule.words(for: []) == nil && CalendarRule.words(for: [0xFF]) == nil)
+    }
+
     @Test("a month's end is kept in a form with which release 1.2.0 fires late, and neither twice nor never")
     func earlierRelease() throws {
         struct Form: Codable { var zone: String, values: [Int?] }
