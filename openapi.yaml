@@ -197,6 +197,34 @@ paths:
                               p99: {type: number, description: The highest 99th percentile of any node}
         default: {$ref: "#/components/responses/Fault"}
 
+  /v1/timers:
+    get:
+      tags: [processes]
+      summary: The next timers of all processes, awake or asleep; wakes none
+      operationId: timers
+      parameters:
+        - {$ref: "#/components/parameters/hub"}
+      responses:
+        "200":
+          description: The next one first, of each hub's 100 processes that are due next. One that does not answer is left out
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [timers]
+                properties:
+                  timers:
+                    type: array
+                    maxItems: 100
+                    items:
+                      type: object
+                      required: [hub, id, timer]
+                      properties:
+                        hub: {type: string}
+                        id: {type: string}
+                        timer: {$ref: "#/components/schemas/Timer"}
+        default: {$ref: "#/components/responses/Fault"}
+
   /v1/kinds:
     get:
       tags: [processes]

@@ -27,6 +27,10 @@ struct ApplicationOverviewTests {
         }
 
         distributed func reset() { state.sold = 0 }
+
+        distributed func resetDaily() async throws {
+            try await schedule("night", every: DateComponents(hour: 3), in: .gmt) { try await $0.reset() }
+        }
     }
 
     private func withKiosks(_ body: @Sendable (AdminCluster) async throws -> Void) async throws {
@@ -74,6 +78,19 @@ struct ApplicationOverviewTests {
             #expect(try await cluster.send(.POST, path, edit).status == 200)
             let events = try await overview(cluster).events.filter { $0.id != nil && $0.event != "moved" }
             #expect(events.map(\.text) == ["The state of Kiosk:k was edited"])
+        }
+    }
+
+    @Test("the timers of all entities are listed, and phub shows a calendar's rule")
+    func timers() async throws {
+        try await withKiosks { cluster in
+            for key in ["x", "y", "z"] { try await cluster.hubs[0][Kiosk.self, key].resetDaily() }
+            let answer = try await ask(until: { $0.timers.count == 3 }) {
+                try await cluster.client.ask(TimersAnswer.self, .GET, ["v1", "timers"])
+            }
+            #expect(answer.timers.map(\.id) == ["Kiosk:x", "Kiosk:y", "Kiosk:z"])
+            #expect(answer.timers[0].timer.rule == "every day at 03:00 (GMT)")
+            #expect(try await cluster.phub("lookup", "Kiosk:x").output.contains("), every day at 03:00 (GMT)"))
         }
     }
 }

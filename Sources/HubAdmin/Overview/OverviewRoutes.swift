@@ -13,6 +13,7 @@ struct OverviewRoutes: Sendable {
     var all: [AdminRoute] {
         [
             .get("/v1/overview") { .json(await overview(for: $0.access)) },
+            .get("/v1/timers", query: ["hub"]) { .json(await TimersAnswer(of: try hubs.named($0.hub()))) },
             .get("/v1/graphs", query: ["since"]) { .json(await GraphsAnswer(of: node, since: try since($0))) },
             .get("/v1/processes/{id}/history", query: ["hub", "id"]) { request in
                 // A process that is stopped or asleep has a past too, in whichever hub.

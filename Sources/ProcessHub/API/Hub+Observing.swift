@@ -22,6 +22,14 @@ extension Hub {
         return answers.values.flatMap(\.events)
     }
 
+    /// The processes that next have something to do, awake or asleep. Wakes none.
+    package func nextDue() async -> [ChildID] {
+        let answers: [NodeName: [String: UInt64]] = await node.gather(.due(id))
+        let times = answers.values.reduce(into: [String: UInt64]()) { $0.merge($1, uniquingKeysWith: min) }
+        let ids = times.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map { ChildID($0.key) }
+        return Array(ids.filter { !$0.isSystem }.prefix(ObservationLimits.dueProcesses))
+    }
+
     /// Adds an edit to this node's recent events. `token` is the name of a scoped token.
     package func noteEdit(of child: ChildID, by token: String?) {
         node.calls.observatory.noteEdit(of: child, in: id, by: token)

@@ -77,6 +77,25 @@ extension HubRuntime {
         return (next.map { Int64(clamping: $0.multipliedFullWidth(by: 1_000_000).low) }, pass.hasWoken)
     }
 
+    /// By id, when the next processes that run here or are in the store's index are due, in milliseconds since 1970.
+    func nextDue() async -> [String: UInt64] {
+        var times: [String: UInt64] = [:]
+        var last = StoredForm.hints(from: 0)
+        var read = 0
+        while times.count < ObservationLimits.dueProcesses, read < ObservationLimits.dueHints,
+            let page = try? await storage?.page(of: StoredForm.hints(of: id), after: last)
+        {
+            last = page.last?.key.child ?? last
+            read += page.count
+            let hints = page.compactMap { StoredForm.hint(in: StoredState($0)).hint }
+            times.merge(hints.map { ($0.child.rawValue, $0.time) }) { first, _ in first }
+        }
+        for (record, time) in handler.records.alarms.earliest(ObservationLimits.dueProcesses) {
+            if let child = record.child { times[child.rawValue] = WakeHint.time(of: time) }
+        }
+        return times
+    }
+
     /// Also tells the index of the members.
     var timerShare: TimerShare {
         let node = storage?.isShared == true ? calls.name : nil

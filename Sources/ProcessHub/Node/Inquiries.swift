@@ -25,6 +25,8 @@ enum Inquiry: Codable, Sendable {
     case counts
     /// For each process, why this node hosts it and cannot start it, if its release cannot read it
     case unreadable([ProcessID])
+    /// By id, when the hub's next processes are due, in milliseconds since 1970
+    case due(HubID)
     /// No answer
     case keep(NodeSample, Sampler.Source, releases: [ReleaseStart]?)
     /// Whether they are kept

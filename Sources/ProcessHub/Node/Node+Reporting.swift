@@ -42,6 +42,7 @@ extension Node {
             return try encoded(
                 Dictionary(uniqueKeysWithValues: (childCounts.running[name] ?? [:]).map { ($0.rawValue, $1) }))
         case .unreadable(let ids): return try encoded(ids.map(reasonOfUnreadable))
+        case .due(let hub): return try encoded(await (components[hub] as? HubRuntime)?.nextDue() ?? [:])
         case .keep(let sample, let source, let releases):
             observatory.learn(releases ?? [])
             _ = sampler.keep([sample], of: source, as: name)

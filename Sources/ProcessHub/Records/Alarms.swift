@@ -41,6 +41,11 @@ final class Alarms: Sendable {
         }
     }
 
+    /// The records that have asked for the earliest times.
+    func earliest(_ count: Int) -> [(record: ProcessRecord, time: WallTime)] {
+        Array(state.withLock { Array($0.set.values) }.sorted { $0.time < $1.time }.prefix(count))
+    }
+
     func end() { state.withLock { $0 = State(isOver: true) } }
 
     /// A process that sleeps must leave nothing behind, however far off its timer is.

@@ -49,6 +49,9 @@ package enum ObservationLimits {
     /// Like events become one if they follow each other within this time, and are among the newest `foldedEvents`.
     static let foldMilliseconds: Int64 = 5_000
     static let foldedEvents = 16
+    /// The processes whose timers are listed, and the entries of the store's index that are read to find them.
+    package static let dueProcesses = 100
+    static let dueHints = 4_000
     /// How long a member may take to answer, and how long if it missed its last question.
     package static let patience: Duration = .seconds(2)
     static let shortPatience: Duration = .milliseconds(200)

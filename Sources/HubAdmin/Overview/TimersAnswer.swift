@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ProcessHub
+
+/// The timers of the processes that are due next.
+package struct TimersAnswer: Codable, Sendable {
+    package struct Row: Codable, Sendable {
+        package var hub: String
+        package var id: String
+        package var timer: ShownPending.Timer
+    }
+
+    /// The next one first.
+    package var timers: [Row]
+
+    init(of hubs: [Hub]) async {
+        let rows = await withTaskGroup(of: [Row].self, returning: [Row].self) { group in
+            for hub in hubs {
+                for id in await hub.nextDue() {
+                    group.addTask {
+                        guard let pending = try? await hub.pending(of: id) else { return [] }
+                        return ShownPending(pending).timers.map {
+                            Row(hub: hub.id.rawValue, id: id.rawValue, timer: $0)
+                        }
+                    }
+                }
+            }
+            return await group.reduce(into: []) { $0 += $1 }
+        }
+        let sorted = rows.sorted { ($0.timer.nextAttempt, $0.id) < ($1.timer.nextAttempt, $1.id) }
+        timers = Array(sorted.prefix(AdminLimits.pageLength))
+    }
+}
