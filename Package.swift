@@ -221,7 +221,7 @@ let package = Package(
             ],
             resources: [
                 "index.html", "dashboard.css", "dashboard.js", "elements.js", "graphs.js", "aside.html", "aside.css",
-                "aside.js", "entities.js", "editor.js",
+                "aside.js", "entities.js", "editor.js", "caller.js", "timeline.js",
             ].map { .embedInCode("Dashboard/\($0)") },
             swiftSettings: settings),
         .target(

@@ -103,7 +103,7 @@ async function night(browser) {
     await browser.goto(await browser.run(() => location.href));
     await shows(browser, "#process", /mailer.*Crash.*in a row.*mailer failed on/);
     await browser.picture(join(folder, "sick-process.png"));
-    await browser.press("Escape");
+    await browser.run(() => document.querySelector("#to-overview").click());
     await browser.until("the address of the overview", () => location.search === "");
     console.log("✔ a process has a link");
 
@@ -111,7 +111,7 @@ async function night(browser) {
     await browser.goto(`${nodes.a.url}/?process=lot-1`);
     await shows(browser, "#process", /\(active\), \w \(passive\).*Timer close: close\(\) in \d+ min/);
     await browser.picture(join(folder, "timer.png"));
-    await browser.press("Escape");
+    await browser.run(() => document.querySelector("#to-overview").click());
     console.log("✔ a process's page has its replicas and timers");
 
     isLoading = false;

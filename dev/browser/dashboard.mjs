@@ -44,6 +44,11 @@ async function tabTo(browser, text) {
     assert.fail(`the Tab key does not lead to ${text}`);
 }
 
+async function back(browser) {
+    await browser.run(() => history.back());
+    await browser.until("the page before", () => document.querySelector("#process").hidden);
+}
+
 const steps = {
     async "without a token the page asks for one, and takes it"(browser) {
         await browser.look({ width: 1280, height: 900 });
@@ -77,8 +82,25 @@ const steps = {
         await tabTo(browser, hostile);
         await press(browser, "Enter");
         await browser.until("its facts", () => document.querySelector("#process-facts").textContent.includes("</td><script>"));
-        assert.equal(await browser.run(() => document.title), "ProcessHub");
+        assert.equal(await browser.run(() => document.title), `${hostile} · ProcessHub`);
         await browser.picture(join(folder, "dashboard-process.png"));
+    },
+
+    async "a method is called from its page, and no number is rounded"(browser) {
+        await browser.until("its methods", () => !document.querySelector("#caller").hidden);
+        for (const [text, answer] of [["<b>", "did not run"], ["9007199254740993", "returned 9007199254740993"]]) {
+            await browser.run(() => {
+                const methods = document.querySelector("#call-method");
+                methods.value = "increment(by:)";
+                methods.dispatchEvent(new Event("change"));
+                methods.focus();
+            });
+            await press(browser, "Tab");
+            await browser.type(text);
+            await press(browser, "Enter");
+            await browser.until(answer, (words) => document.querySelector("#call-result").textContent.includes(words), answer);
+        }
+        browser.errors = browser.errors.filter((error) => !/status of 400.*call/.test(error));
     },
 
     async "it moves, and its history says so"(browser) {
@@ -87,7 +109,7 @@ const steps = {
         await tabTo(browser, "Move");
         await press(browser, "Enter");
         await browser.until("the move in its history", () => /moved from/.test(document.querySelector("#history").textContent));
-        await browser.until("the answer", () => /moved to/.test(document.querySelector("#process-notice").textContent));
+        await browser.until("the answer", () => /moved to/.test(document.querySelector("#notice").textContent));
     },
 
     async "it is stopped by the second press, not by the first"(browser) {
@@ -97,7 +119,7 @@ const steps = {
         assert.equal((await ask("GET", `v1/processes?search=${plain}`)).total, 2);
         await press(browser, "Enter");
         await browser.until("its end", () => document.querySelector("#process-facts").textContent.includes("stopped"));
-        await press(browser, "Escape");
+        await back(browser);
         await browser.until("one process less", () => document.querySelectorAll("#processes tr").length === 1);
         await ask("DELETE", `v1/processes/${plain}`);
         browser.errors = browser.errors.filter((error) => !error.includes("404"));  // It was asked for once more.
@@ -114,7 +136,7 @@ const steps = {
             await tabTo(browser, id);
             await press(browser, "Enter");
             await browser.until("its state", () => document.querySelector("#process-facts").textContent.includes("running"));
-            await press(browser, "Escape");
+            await back(browser);
         }
         for (const id of [".", ".."]) await ask("DELETE", `v1/processes/-?id=${id}`);
     },
@@ -155,7 +177,7 @@ const steps = {
         await tabTo(browser, entity.key);
         await press(browser, "Enter");
         await browser.until("its state", () => document.querySelector("#process-state").textContent);
-        await press(browser, "Escape");
+        await back(browser);
     },
 
     async "it fits each screen, in the dark too"(browser) {

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Lints and type-checks the gateway's JavaScript client and the dashboard's list of entities. Needs
+# Lints and type-checks the gateway's JavaScript client and the dashboard's typed modules. Needs
 # Debian's eslint and node-typescript.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 client=Sources/HubGateway/client.js
-entities="Sources/HubAdmin/Dashboard/entities.js Sources/HubAdmin/Dashboard/editor.js"
+dashboard=$(echo Sources/HubAdmin/Dashboard/{caller,editor,entities,timeline}.js)
 
 # A Node.js that is not Debian's does not look for Debian's modules.
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
-    $client $entities
+    $client $dashboard
 tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --typeRoots dev/checks --target es2019 --lib es2019,dom $client
-tsc --noEmit --allowJs --strict --skipLibCheck --typeRoots dev/checks --target es2020 --lib es2020,dom,dom.iterable $entities
+tsc --noEmit --allowJs --strict --skipLibCheck --typeRoots dev/checks --target es2020 --lib es2020,dom,dom.iterable $dashboard
 
 # The starter's page, against the client's types.
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \

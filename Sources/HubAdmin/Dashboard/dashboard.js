@@ -3,17 +3,20 @@
 // address says what it shows.
 
 import { $, bytes, choices, clock, digits, distance, exact, facts, make, part, percent, plural, seconds, show, showState, write } from "./elements.js";
+import { methodCaller } from "./caller.js";
 import { stateEditor } from "./editor.js";
 import { entityView } from "./entities.js";
 import { addPoints, forgetPoints, since } from "./graphs.js";
+import { Timeline } from "./timeline.js";
 
 const pageSize = 100;
+const historyPageSize = 10;
 const refreshTime = 2000;
 /** A process is hot if it is this many times as busy as the next, and has at least so many calls or milliseconds a second. */
 const hot = { factor: 5, least: 50 };
 
 /** `skew` is how far the node's clock is ahead of the browser's. */
-const state = { nodes: [], open: null, skew: 0, isRefused: false, members: "", access: null };
+const state = { nodes: [], open: null, timeline: null, kind: null, skew: 0, isRefused: false, members: "", access: null };
 const now = () => Date.now() + state.skew;
 
 // MARK: The API
@@ -59,11 +62,14 @@ function processPath(key, rest = "") {
     return `v1/processes/-${rest}?${new URLSearchParams({ id, hub })}`;
 }
 
+const historyPath = (key) => `${processPath(key, "/history")}&limit=${historyPageSize}`;
 const nodePath = (name) => `v1/nodes/${encodeURIComponent(name)}`;
 
 // MARK: Addresses
 
 const filters = ["search", "kind", "node", "state", "tag"];
+/** The element of each view that the navigation has. */
+const views = { overview: "overview", processes: "find", entities: "data" };
 const address = () => Object.fromEntries(new URLSearchParams(location.search));
 
 function linkTo(fields) {
@@ -73,11 +79,12 @@ function linkTo(fields) {
 
 const loadEntities = entityView({ ask, address, linkTo, linkProcess, go });
 const editAt = stateEditor({ request, refresh });
+const callAt = methodCaller({ request, refresh });
 
-/** Makes an element the link to a process, which opens above the current view. */
+/** Makes an element the link to the page of a process. */
 function linkProcess(element, { hub, id }) {
     element.textContent = id;
-    element.href = linkTo({ ...address(), process: id, hub });
+    element.href = linkTo({ process: id, hub });
 }
 
 function go(link, replaces = false) {
@@ -87,13 +94,11 @@ function go(link, replaces = false) {
 
 function showAddress() {
     const fields = address();
-    const [isList, isData] = [fields.view === "processes", fields.view === "entities"];
-    $("overview").hidden = isList || isData;
-    $("data").hidden = !isData;
-    $("to-entities").ariaCurrent = isData ? "page" : null;
-    $("find").hidden = !isList;
-    $("to-overview").ariaCurrent = isList || isData ? null : "page";
-    $("to-processes").ariaCurrent = isList ? "page" : null;
+    const view = fields.process ? null : Object.hasOwn(views, fields.view) ? fields.view : "overview";
+    for (const [name, id] of Object.entries(views)) {
+        $(id).hidden = name !== view;
+        $(`to-${name}`).ariaCurrent = name === view ? "page" : null;
+    }
     for (const name of filters) {
         const [input, value] = [$("filter")[name], fields[name] ?? ""];
         if (input.options && ![...input.options].some((option) => option.value === value)) input.add(new Option(value, value));
@@ -101,9 +106,9 @@ function showAddress() {
     }
     const key = fields.process ? keyOf({ hub: fields.hub ?? "", id: fields.process }) : null;
     if (key !== state.open) openProcess(key);
-    if (isList) loadProcesses().catch((error) => { $("found").textContent = error.message; });
-    else if (isData) loadEntities();
-    else refreshGraphs();
+    if (view === "processes") loadProcesses().catch((error) => { $("found").textContent = error.message; });
+    else if (view === "entities") loadEntities();
+    else if (view === "overview") refreshGraphs();
 }
 
 // MARK: The overview
@@ -325,30 +330,59 @@ async function loadProcesses() {
 }
 
 function openProcess(key) {
+    const last = state.open;
     state.open = key;
+    state.kind = null;
+    state.timeline?.close();
     editAt(key && processPath(key, "/edit"));
-    if (key === null) return $("process").close();
+    callAt("", []);
+    $("process").querySelector(".armed")?.disarm();
+    $("process").hidden = key === null;
+    $("verdict").hidden = key !== null;
+    document.title = key === null ? "ProcessHub" : `${idOf(key)} · ProcessHub`;
+    if (key === null) return focusLink(last);
+    state.timeline = new Timeline({ request, refresh }, { history: historyPath(key), edit: processPath(key, "/edit") });
     $("process-title").textContent = idOf(key);
-    $("process-notice").hidden = true;
     showProcess({}, "");
     showEvents("history", []);
     $("history-none").hidden = $("process-data").hidden = true;
-    if (!$("process").open) $("process").showModal();
+    $("process-entity").hidden = !idOf(key).includes(":");
+    $("process-title").focus();
+    scrollTo(0, 0);
     loadProcess();
+}
+
+/** Lets the keyboard go on where it has left a list. */
+function focusLink(key) {
+    const links = [...document.querySelectorAll("main a")];
+    links.find((link) => link.offsetParent && new URLSearchParams(link.search).get("process") === idOf(key))?.focus();
+}
+
+async function loadKind(key, { kind, hub }) {
+    const { kinds } = await ask("v1/kinds", { hub });
+    if (state.open !== key || state.kind === kind) return;
+    state.kind = kind;
+    callAt(processPath(key, "/call"), kinds.find(({ name }) => name === kind)?.methods ?? []);
 }
 
 async function loadProcess() {
     const key = state.open;
     if (key === null) return;
-    const [process, place, past] = await Promise.allSettled(["", "/why", "/history"].map((rest) => ask(processPath(key, rest))));
+    const paths = [processPath(key), processPath(key, "/why"), historyPath(key)];
+    const [process, place, past] = await Promise.allSettled(paths.map((path) => ask(path)));
     if (state.open !== key) return;
-    const missing = { state: process.reason?.status === 404 ? "stopped, or never started" : process.reason?.message };
-    showProcess(process.value ?? missing, place.value?.placement ?? "");
-    if (past.value) showEvents("history", past.value.events);
+    const isGone = process.reason?.status === 404;
+    $("process").classList.toggle("gone", isGone);
+    showProcess(process.value ?? { state: isGone ? "stopped, or never started" : process.reason.message }, place.value?.placement ?? "");
+    if (past.value) showEvents("history", past.value.events ?? []);
+    const fault = state.access === "read" ? "This token may not read histories." : past.reason && `Not known: ${past.reason.message}`;
+    state.timeline.update(past.value ?? {}, fault);
+    if (process.value && process.value.kind !== state.kind) loadKind(key, process.value).catch(() => {});  // The next time will do.
     const isEntity = process.value?.id.startsWith(`${process.value.kind}:`);
+    if (process.value) $("process-entity").hidden = !isEntity;
     const text = isEntity && state.access && await stateText(key);
     if (state.open !== key) return;
-    $("process-data").hidden = !text;
+    $("process-data").hidden = !text && $("editor").hidden;
     // Text that is written again loses its selection.
     if (text && $("process-state").textContent !== text) $("process-state").textContent = text;
 }
@@ -361,6 +395,7 @@ async function stateText(key) {
 
 function showProcess(process, placement) {
     const { kind, hub, node, epoch, tags, metadata, replicas, pending, pendingFault, lastSaved } = process;
+    $("process-summary").textContent = [kind, node ? `${process.state} on ${node}` : process.state].filter(Boolean).join(" · ");
     facts($("process-facts"), {
         state: process.state, kind, hub, node, replicas: replicas?.map(({ node, role }) => `${node} (${role})`), epoch, tags, metadata,
         "last saved": lastSaved && `${new Date(lastSaved).toLocaleString("en-GB")} (${distance(lastSaved, Math.max(now(), Date.parse(lastSaved)))})`,
@@ -434,14 +469,13 @@ function refresh() {
     refreshProcess();
     if (!$("overview").hidden) refreshGraphs();
     else if (!$("find").hidden) refreshList();
-    else loadEntities();
+    else if (!$("data").hidden) loadEntities();
 }
 
 // MARK: What people do
 
 function tell(text, kind = "") {
-    // A dialog covers the page and its notice.
-    const notice = $("process").open ? $("process-notice") : $("notice");
+    const notice = $("notice");
     notice.textContent = text;
     notice.className = kind;
     notice.hidden = false;
@@ -525,10 +559,6 @@ $("filter").addEventListener("input", () => {
     typing = setTimeout(() => go(linkTo({ view: "processes", ...Object.fromEntries(new FormData($("filter"))) }), true), 200);
 });
 $("filter").addEventListener("submit", (event) => event.preventDefault());
-// The event comes late: the dialog may already show the next process.
-$("process").addEventListener("close", () => {
-    if (!$("process").open && state.open !== null) go(linkTo({ ...address(), process: null, hub: null }));
-});
 $("login").addEventListener("cancel", (event) => event.preventDefault());
 $("token-form").addEventListener("submit", (event) => {
     event.preventDefault();

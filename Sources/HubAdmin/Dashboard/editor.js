@@ -18,25 +18,37 @@ function tell(text = "", isError = false) {
     $("edit-status").className = isError ? "error" : "";
 }
 
+/** @param {Change} change */
+export function changeRow(change) {
+    const row = make("li", `${change.path || "state"}: `);
+    row.append(change.old ? make("del", change.old) : "(none)", " → ");
+    row.append(change.new ? make("ins", change.new) : "(none)");
+    return row;
+}
+
+/**
+ * Cuts the state out of the node's answer, in which it follows the revision.
+ * @param {string} answer
+ */
+function stateIn(answer) {
+    return answer.replace(/^[^]*?"state":\s*/, "").trimEnd().slice(0, -1).trimEnd().replace(/\n {2}/g, "\n");
+}
+
 /**
  * Only a text whose difference is on the page can be saved.
  * @param {Change[]} changes
  */
 function showChanges(changes) {
-    $("edit-changes").replaceChildren(...changes.map((change) => {
-        const row = make("li", `${change.path || "state"}: `);
-        row.append(change.old ? make("del", change.old) : "(none)", " → ");
-        row.append(change.new ? make("ins", change.new) : "(none)");
-        return row;
-    }));
+    $("edit-changes").replaceChildren(...changes.map(changeRow));
     $("edit-save").hidden = changes.length === 0;
 }
 
 /** @param {string} text empty to close the editor */
 function showEditor(text) {
     $("edit-text").value = text;
+    $("edit-text").rows = Math.min(30, Math.max(12, text.split("\n").length + 1));
     $("editor").hidden = !text;
-    $("edit-open").textContent = text ? "Start again from this state" : "Edit the state";
+    $("edit-open").textContent = text ? "Discard my changes and reload" : "Edit the state";
     showChanges([]);
     tell();
 }
@@ -56,6 +68,7 @@ function showPreview(answer) {
 export function stateEditor(page) {
     /** @type {?string} */
     let path = null;
+    let revision = "";
     /** Names the request under way. The answer to any other is for an entity that is no longer shown. */
     let awaited = /** @type {?object} */ (null);
 
@@ -68,9 +81,10 @@ export function stateEditor(page) {
         const own = awaited = {};
         $("edit-text").readOnly = true;
         tell("Working…");
+        const text = `{"state":${$("edit-text").value},"revision":${JSON.stringify(revision)}}`;
         try {
             const response = await (step === "read" ? page.request("GET", path, {})
-                : page.request("POST", `${path}&preview=${step === "preview"}`, { text: $("edit-text").value }));
+                : page.request("POST", `${path}&preview=${step === "preview"}`, { text }));
             const answer = await response.text();
             if (awaited === own) done(answer);
         } catch (/** @type {any} */ error) {
@@ -90,8 +104,9 @@ export function stateEditor(page) {
         $("edit-open").focus();
     }
 
-    $("edit-open").onclick = () => take("read", (text) => {
-        showEditor(text);
+    $("edit-open").onclick = () => take("read", (answer) => {
+        revision = JSON.parse(answer).revision;
+        showEditor(stateIn(answer));
         $("edit-text").focus();
     });
     $("edit-text").oninput = () => {
