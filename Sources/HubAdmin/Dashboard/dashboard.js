@@ -6,7 +6,7 @@ import { $, bytes, choices, clock, digits, distance, exact, facts, make, part, p
 import { methodCaller } from "./caller.js";
 import { stateEditor } from "./editor.js";
 import { entityView } from "./entities.js";
-import { addPoints, forgetPoints, since } from "./graphs.js";
+import { addPoints, forgetPoints, markDeploys, since } from "./graphs.js";
 import { Timeline } from "./timeline.js";
 
 const pageSize = 100;
@@ -69,7 +69,7 @@ const nodePath = (name) => `v1/nodes/${encodeURIComponent(name)}`;
 
 const filters = ["search", "kind", "node", "state", "tag"];
 /** The element of each view that the navigation has. */
-const views = { overview: "overview", processes: "find", entities: "data" };
+const views = { overview: "overview", processes: "find", entities: "data", timers: "due" };
 const address = () => Object.fromEntries(new URLSearchParams(location.search));
 
 function linkTo(fields) {
@@ -108,6 +108,7 @@ function showAddress() {
     if (key !== state.open) openProcess(key);
     if (view === "processes") loadProcesses().catch((error) => { $("found").textContent = error.message; });
     else if (view === "entities") loadEntities();
+    else if (view === "timers") refreshTimers();
     else if (view === "overview") refreshGraphs();
 }
 
@@ -143,6 +144,8 @@ async function loadOverview() {
     showLoads("busiest", overview.busiest, hottest(overview));
     showLoads("queues", overview.queues);
     showActivities(overview.activities ?? []);
+    showMethods(overview.methods ?? []);
+    markDeploys(overview.deploys ?? []);
     showEvents("feed", overview.events);
 }
 
@@ -227,7 +230,7 @@ function showNodes({ nodes, dead }) {
         write(row, {
             name: node.name, processes: node.processes?.toLocaleString("en"),
             cores: node.health && percent(node.health.cores), memory: node.health && bytes(node.health.memoryBytes),
-            marks: [node.isSelf && "this node", node.zone, node.version].filter(Boolean).join(" · "),
+            marks: [node.isSelf && "this node", node.zone, node.version && `release ${node.version}`].filter(Boolean).join(" · "),
         });
         part(row, "name").href = linkTo({ view: "processes", node: node.name });
         row.querySelector("i").style.width = isDead ? "0" : `${(100 * load(node)) / most}%`;
@@ -286,6 +289,20 @@ function showLoads(name, loads, marked) {
     $(`${name}-none`).hidden = loads.length > 0;
 }
 
+function showMethods(loads) {
+    show($("methods"), loads, ({ kind, method }) => `${kind}\n${method}`, "method-row", (row, load) => {
+        const count = (name) => load[name].toLocaleString("en");
+        const time = (name) => load[name] == null ? "–" : seconds(load[name]);
+        write(row, {
+            name: `${load.kind}${load.method.startsWith("(") ? " " : "."}${load.method}`,
+            calls: count("calls"), errors: count("errors"), refusals: count("refusals"), mean: time("mean"), p99: time("p99"),
+        });
+        part(row, "errors").className = load.errors > 0 ? "state bad" : "";
+    });
+    $("methods").closest("div").hidden = loads.length === 0;
+    $("methods-none").hidden = loads.length > 0;
+}
+
 function showActivities(loads) {
     show($("activities"), loads, ({ hub, name }) => `${hub}\n${name}`, "activity-row", (row, load) => {
         const count = (name) => load[name].toLocaleString("en");
@@ -302,7 +319,8 @@ function showActivities(loads) {
 function showEvents(name, events) {
     show($(name), events.map((event, place) => ({ ...event, place })), (event) => String(event.place), "event-row", (row, event) => {
         row.className = event.isBad ? "bad" : "";
-        row.querySelector("time").textContent = clock(event.time);
+        const isToday = new Date(event.time).toDateString() === new Date(now()).toDateString();
+        row.querySelector("time").textContent = isToday ? clock(event.time) : new Date(event.time).toLocaleString("en-GB");
         write(row, { text: event.text });
     });
     $(`${name}-none`).hidden = events.length > 0;
@@ -422,7 +440,7 @@ function activityLine({ name, key, attempts, isRunning, isCancelled, lastError, 
 
 function pendingLines({ timers, timerCount, sends, sendCount, activities = [], activityCount }) {
     const failed = ({ failures, lastError }) => lastError ? `; ${failures > 0 ? `failed ${plural(failures, "time")}: ` : ""}${lastError}` : "";
-    const period = ({ periodSeconds }) => periodSeconds ? `, every ${seconds(periodSeconds)}` : "";
+    const period = (timer) => ruleOf(timer) ? `, ${ruleOf(timer)}` : "";
     return [
         ...timers.map((timer) => `Timer ${timer.name}: ${timer.method} ${distance(timer.nextAttempt, now())}${period(timer)}${failed(timer)}`),
         timerCount > timers.length && `and ${plural(timerCount - timers.length, "more timer")}`,
@@ -431,6 +449,29 @@ function pendingLines({ timers, timerCount, sends, sendCount, activities = [], a
         ...activities.map(activityLine),
         activityCount > activities.length && `and ${plural(activityCount - activities.length, "more activity", "more activities")}`,
     ].filter(Boolean);
+}
+
+// MARK: Timers
+
+function ruleOf({ rule, periodSeconds }) {
+    if (rule || !periodSeconds) return rule;
+    const [size, unit] = [[3600, "h"], [60, "min"]].find(([size]) => periodSeconds % size === 0) ?? [];
+    return `every ${size ? `${periodSeconds / size} ${unit}` : seconds(periodSeconds)}`;
+}
+
+async function loadTimers() {
+    const { timers } = await ask("v1/timers").catch((error) => {
+        $("due-status").textContent = error.message;
+        throw error;
+    });
+    show($("timers"), timers, (one) => `${keyOf(one)}\n${one.timer.name}`, "timer-row", (row, { timer, ...process }) => {
+        linkProcess(part(row, "id"), process);
+        write(row, {
+            name: timer.name, method: timer.method, error: timer.lastError, rule: ruleOf(timer) ?? "once",
+            next: `${new Date(timer.nextAttempt).toLocaleString("en-GB")} (${distance(timer.nextAttempt, now())})`,
+        });
+    });
+    $("due-status").textContent = `${timers.length < pageSize ? "" : "The first "}${plural(timers.length, "timer")} of processes, awake or asleep`;
 }
 
 // MARK: Staying current
@@ -456,6 +497,7 @@ function paced(milliseconds, run) {
 
 const refreshOverview = paced(500, loadOverview);
 const refreshList = paced(2 * refreshTime, loadProcesses);
+const refreshTimers = paced(5 * refreshTime, loadTimers);
 const refreshProcess = paced(500, loadProcess);
 const refreshGraphs = paced(2 * refreshTime, async () => {
     const members = state.members;
@@ -469,6 +511,7 @@ function refresh() {
     refreshProcess();
     if (!$("overview").hidden) refreshGraphs();
     else if (!$("find").hidden) refreshList();
+    else if (!$("due").hidden) refreshTimers();
     else if (!$("data").hidden) loadEntities();
 }
 

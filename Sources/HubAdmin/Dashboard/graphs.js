@@ -2,7 +2,7 @@
 
 // Draws the last hour, which the nodes keep.
 
-import { $, bytes, clock, digits, make, part, percent, seconds, show, write } from "./elements.js";
+import { $, bytes, clock, digits, make, part, percent, plural, seconds, show, write } from "./elements.js";
 
 const hour = 3_600_000;
 /** The time axis is at least this long, and grows to the hour with the age of the cluster. */
@@ -11,21 +11,25 @@ const shortest = 300_000;
 const lineCount = 6;
 const [width, height] = [1000, 100];
 
-const of = (values, field) => Object.entries(values).map(([name, value]) => [name, value[field]]);
+/** Each group of lines has the colours of the names that were drawn, so that a name has one colour in all graphs. */
+const colours = { kinds: new Map(), nodes: new Map() };
+
+const by = (group, field) => ({ group, values: (point) => Object.entries(point[group]).map(([name, value]) => [name, value[field]]) });
 
 /** `least` is the smallest top of the axis. A kind without calls is not in a point: `rests` draws it at zero. */
 const graphs = [
-    { title: "Calls per second", format: digits, least: 1, rests: true, values: (point) => of(point.kinds, "callsPerSecond") },
-    { title: "Errors per second", format: digits, least: 1, rests: true, values: (point) => of(point.kinds, "errorsPerSecond") },
-    { title: "Time in methods, mean", format: seconds, least: 1e-5, values: (point) => of(point.kinds, "mean") },
-    { title: "Time in methods, 99th percentile", format: seconds, least: 1e-5, values: (point) => of(point.kinds, "p99") },
-    { title: "CPU, of one core", format: percent, least: 0.1, values: (point) => of(point.nodes, "cores") },
-    { title: "Memory", format: bytes, least: 2 ** 21, unit: 2 ** 20, values: (point) => of(point.nodes, "memoryBytes") },
+    { title: "Calls per second", format: digits, least: 1, rests: true, ...by("kinds", "callsPerSecond") },
+    { title: "Errors per second", format: digits, least: 1, rests: true, ...by("kinds", "errorsPerSecond") },
+    { title: "Time in methods, mean", format: seconds, least: 1e-5, ...by("kinds", "mean") },
+    { title: "Time in methods, 99th percentile", format: seconds, least: 1e-5, ...by("kinds", "p99") },
+    { title: "CPU, of one core", format: percent, least: 0.1, ...by("nodes", "cores") },
+    { title: "Memory", format: bytes, least: 2 ** 21, unit: 2 ** 20, ...by("nodes", "memoryBytes") },
     { title: "Moves per step", format: digits, least: 2, values: (point) => [["all nodes", point.moves]] },
-    { title: "Store lag", format: seconds, least: 0.1, none: "No node has a store.", values: (point) => of(point.nodes, "storeLag") },
+    { title: "Store lag", format: seconds, least: 0.1, none: "No node has a store.", ...by("nodes", "storeLag") },
 ];
 
 let points = [];
+let deploys = [];
 let step = 10_000;
 /** The time under the pointer, if it is on a graph. */
 let pointed = null;
@@ -41,6 +45,34 @@ export function addPoints(answer, now) {
 }
 
 export function forgetPoints() { points = []; }
+
+export function markDeploys(news) {
+    if (JSON.stringify(news) === JSON.stringify(deploys)) return;
+    deploys = news;
+    draw();
+}
+
+/** Beyond the style sheet's colours, hues are a golden angle apart. */
+function colourOf(name, known = new Map()) {
+    if (!known.has(name)) known.set(name, known.size < lineCount ? `var(--colour-${known.size})` : `hsl(${known.size * 137.5} 60% 50%)`);
+    return known.get(name);
+}
+
+function paint(element, { colour }) {
+    element.style.setProperty("--colour", colour);
+    return element;
+}
+
+/** Only the last mark has room for its name. */
+function deployMarks(start, end) {
+    return deploys.filter(({ time }) => Date.parse(time) >= start).map(({ release, time }, place, all) => {
+        const share = Math.min(1, (Date.parse(time) - start) / (end - start));
+        const mark = make("div", "", { className: share > 0.6 ? "deploy late" : "deploy", title: `Release ${release}, ${clock(time)}` });
+        mark.style.left = `${100 * share}%`;
+        if (place === all.length - 1) mark.append(make("small", `release ${release}`, { className: share < 0.2 ? "early" : "" }));
+        return mark;
+    });
+}
 
 function span() {
     const end = points.at(-1)?.at ?? Date.now();
@@ -58,7 +90,6 @@ function linesOf(graph) {
             lines.get(name).peak = Math.max(lines.get(name).peak, value);
         }
     }
-    // By name, so that a kind or a node has one colour in all graphs.
     const all = [...lines.values()].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
     const ranked = all.filter((line) => line.peak >= 0).sort((a, b) => b.peak - a.peak);
     // Nodes that a deploy has replaced must not crowd out those that run.
@@ -66,7 +97,7 @@ function linesOf(graph) {
     const highest = [...new Set([...current.slice(0, lineCount / 2), ...ranked])].slice(0, lineCount);
     const shown = all.filter((line) => highest.includes(line));
     for (const line of shown) {
-        line.colour = (all.length > lineCount ? shown : all).indexOf(line);
+        line.colour = colourOf(line.name, colours[graph.group]);
         if (graph.rests) for (const { at } of points) line.values.set(at, line.values.get(at) ?? 0);
     }
     return { lines: shown, hidden: all.filter((line) => line.peak >= 0).length - shown.length };
@@ -89,8 +120,7 @@ function pathOf(line, top) {
     }
     const path = document.createElementNS("http://www.w3.org/2000/svg", "path");
     path.setAttribute("d", text);
-    path.setAttribute("class", `colour-${line.colour}`);
-    return path;
+    return paint(path, line);
 }
 
 function draw() {
@@ -104,12 +134,13 @@ function draw() {
         const top = unit * round(Math.max(graph.least, ...lines.map((line) => line.peak)) / unit);
         write(figure, { title: graph.title, top: graph.format(top), start: clock(start), end: clock(end) });
         figure.querySelector("svg").replaceChildren(...lines.map((line) => pathOf(line, top)));
+        part(figure, "deploys").replaceChildren(...deployMarks(start, end));
         part(figure, "cursor").hidden = pointed === null;
         part(figure, "cursor").style.left = `${100 * (at - start) / (end - start)}%`;
-        const notes = lines.length === 0 ? [graph.none ?? "Nothing yet."] : hidden > 0 ? [`${hidden} more are not drawn`] : [];
+        const notes = lines.length === 0 ? [graph.none ?? "Nothing yet."] : hidden > 0 ? [`${plural(hidden, "more line is", "more lines are")} not drawn`] : [];
         part(figure, "legend").replaceChildren(
-            ...lines.map(({ name, colour, values }) =>
-                make("li", `${name} ${values.has(at) ? graph.format(values.get(at)) : "–"}`, { className: `colour-${colour}` })),
+            ...lines.map((line) =>
+                paint(make("li", `${line.name} ${line.values.has(at) ? graph.format(line.values.get(at)) : "–"}`, { className: "line" }), line)),
             ...notes.map((note) => make("li", note)));
     });
 }
