@@ -124,6 +124,31 @@ paths:
                         kind: {type: string}
                         id: {type: [string, "null"], description: Null if the whole kind is quarantined}
                         why: {type: string}
+                  methods:
+                    description: The calls of the last five minutes on the present members, most errors first, then most calls
+                    type: array
+                    maxItems: 100
+                    items:
+                      type: object
+                      required: [kind, method, calls, errors, refusals]
+                      properties:
+                        kind: {type: string}
+                        method: {type: string, description: The library's own methods are in parentheses}
+                        calls: {type: integer}
+                        errors: {type: integer, description: Without the refusals}
+                        refusals: {type: integer, description: Calls that threw an error which the kind declares}
+                        mean: {type: number, description: Seconds in the method}
+                        p99: {type: number, description: The highest 99th percentile of any node}
+                  deploys:
+                    description: When a node started with another label `version` than the node before it; oldest first
+                    type: array
+                    maxItems: 31
+                    items:
+                      type: object
+                      required: [release, time]
+                      properties:
+                        release: {type: string}
+                        time: {$ref: "#/components/schemas/Time"}
                   busiest: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
                   queues: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
                   events: {$ref: "#/components/schemas/PastEvents"}
@@ -167,9 +192,37 @@ paths:
                             required: [callsPerSecond, errorsPerSecond]
                             properties:
                               callsPerSecond: {type: number}
-                              errorsPerSecond: {type: number}
+                              errorsPerSecond: {type: number, description: Without the errors that the kind declares}
                               mean: {type: number, description: Seconds in methods}
                               p99: {type: number, description: The highest 99th percentile of any node}
+        default: {$ref: "#/components/responses/Fault"}
+
+  /v1/timers:
+    get:
+      tags: [processes]
+      summary: The next timers of all processes, awake or asleep; wakes none
+      operationId: timers
+      parameters:
+        - {$ref: "#/components/parameters/hub"}
+      responses:
+        "200":
+          description: The next one first, of each hub's 100 processes that are due next. One that does not answer is left out
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [timers]
+                properties:
+                  timers:
+                    type: array
+                    maxItems: 100
+                    items:
+                      type: object
+                      required: [hub, id, timer]
+                      properties:
+                        hub: {type: string}
+                        id: {type: string}
+                        timer: {$ref: "#/components/schemas/Timer"}
         default: {$ref: "#/components/responses/Fault"}
 
   /v1/kinds:
@@ -1401,6 +1454,18 @@ components:
         callsPerSecond: {type: number}
         busy: {type: number, description: The seconds that its methods run in each second}
         waiting: {type: integer, description: The calls in its queue now}
+    Timer:
+      type: object
+      required: [name, method, due, nextAttempt, failures]
+      properties:
+        name: {type: string}
+        method: {type: string}
+        due: {$ref: "#/components/schemas/Time"}
+        nextAttempt: {$ref: "#/components/schemas/Time"}
+        periodSeconds: {type: number}
+        rule: {type: string, description: Of a timer with a calendar, examples: ["every Monday at 09:00 (Europe/Berlin)"]}
+        failures: {type: integer}
+        lastError: {type: string}
     PastEvents:
       description: Newest first
       type: array
@@ -1409,7 +1474,7 @@ components:
         type: object
         required: [event, time, node, count, text, isBad]
         properties:
-          event: {type: string, examples: [died, started, moved, failed]}
+          event: {type: string, examples: [died, deployed, edited, started, moved, failed]}
           time: {$ref: "#/components/schemas/Time"}
           node: {type: string}
           hub: {type: string}
@@ -1459,17 +1524,7 @@ components:
                   nextAttempt: {$ref: "#/components/schemas/Time"}
             timers:
               type: array
-              items:
-                type: object
-                required: [name, method, due, nextAttempt, failures]
-                properties:
-                  name: {type: string}
-                  method: {type: string}
-                  due: {$ref: "#/components/schemas/Time"}
-                  nextAttempt: {$ref: "#/components/schemas/Time"}
-                  periodSeconds: {type: number}
-                  failures: {type: integer}
-                  lastError: {type: string}
+              items: {$ref: "#/components/schemas/Timer"}
             sends:
               type: array
               items: {$ref: "#/components/schemas/Send"}

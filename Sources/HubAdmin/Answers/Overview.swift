@@ -31,6 +31,15 @@ package struct OverviewAnswer: Codable, Sendable {
     package var deadLetterCount: Int?
     /// Earlier releases leave it out.
     package var activities: [ShownActivityLoad]?
+    /// Of the members that count by method. Earlier releases leave it out.
+    package var methods: [MethodLoad]?
+    /// Oldest first. Earlier releases leave it out.
+    package var deploys: [ShownDeploy]?
+}
+
+package struct ShownDeploy: Codable, Hashable, Sendable {
+    package var release: String
+    package var time: String
 }
 
 /// What a member says of itself.

@@ -13,6 +13,7 @@ struct OverviewRoutes: Sendable {
     var all: [AdminRoute] {
         [
             .get("/v1/overview") { .json(await overview(for: $0.access)) },
+            .get("/v1/timers", query: ["hub"]) { .json(await TimersAnswer(of: try hubs.named($0.hub()))) },
             .get("/v1/graphs", query: ["since"]) { .json(await GraphsAnswer(of: node, since: try since($0))) },
             .get("/v1/processes/{id}/history", query: ["hub", "id"]) { request in
                 // A process that is stopped or asleep has a past too, in whichever hub.
@@ -43,6 +44,9 @@ struct OverviewRoutes: Sendable {
         }
         let (living, dead) = node.shownMembers(counts, dead: all.flatMap(\.dead))
         let failing = failing(all.flatMap(\.failing), all.flatMap { $0.stalled ?? [] })
+        let deploys = ReleaseStart.deploys(among: all.flatMap { $0.releases ?? [] })
+        // Nodes up to 1.3 report their wakes.
+        let events = all.flatMap(\.events).filter { $0.sort != PastEvent.Sort.started.rawValue }
         return OverviewAnswer(
             cluster: node.clusterName.rawValue, time: ShownTime.now, access: access?.rawValue,
             nodes: living.map { $0.with(reports[NodeName($0.name)]) }, dead: dead, failing: failing,
@@ -58,12 +62,14 @@ struct OverviewRoutes: Sendable {
             crashCosts: node.hubs.flatMap { hub in
                 hub.kinds.map { "\($0) in hub \(hub.id) loses \(hub.crashCost(of: $0))." }
             },
-            events: all.flatMap(\.events).shown,
+            events: (events + deploys).shown,
             stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) },
             orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)),
             deadLetterCount: await letters,
             activities: ShownActivityLoad.all(
-                in: all.compactMap(\.activities), at: HubClock().now.since1970.wholeNanoseconds / 1_000_000))
+                in: all.compactMap(\.activities), at: HubClock().now.since1970.wholeNanoseconds / 1_000_000),
+            methods: MethodLoad.ranked(all.flatMap { $0.methods ?? [] }),
+            deploys: deploys.map { ShownDeploy(release: $0.detail ?? "", time: ShownTime.text($0.time)) })
     }
 
     /// The processes whose troubles the members report, and those that are down or quarantined without a report.

@@ -42,10 +42,14 @@ extension Node {
             return try encoded(
                 Dictionary(uniqueKeysWithValues: (childCounts.running[name] ?? [:]).map { ($0.rawValue, $1) }))
         case .unreadable(let ids): return try encoded(ids.map(reasonOfUnreadable))
-        case .keep(let sample, let source):
+        case .due(let hub): return try encoded(await (components[hub] as? HubRuntime)?.nextDue() ?? [:])
+        case .keep(let sample, let source, let releases):
+            observatory.learn(releases ?? [])
             _ = sampler.keep([sample], of: source, as: name)
             return []
-        case .keepAll(let samples, let source): return try encoded(sampler.keep(samples, of: source, as: name))
+        case .keepAll(let samples, let source, let releases):
+            observatory.learn(releases ?? [])
+            return try encoded(sampler.keep(samples, of: source, as: name))
         }
     }
 
@@ -91,7 +95,8 @@ extension Node {
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
             orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)),
-            activities: activities, overloads: calls.admissions.watch.current, strangers: strangers)
+            activities: activities, overloads: calls.admissions.watch.current, strangers: strangers,
+            methods: observatory.methods.withLock { $0 }.loads, releases: observatory.releases)
     }
 
     private var strangers: [String] {
