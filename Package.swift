@@ -400,7 +400,10 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            exclude: ["Formats/Format2", "Formats/Format3", "Formats/Format4", "Formats/Format5", "Records/Format2"],
+            exclude: [
+                "Formats/Format2", "Formats/Format3", "Formats/Format4", "Formats/Format5", "Formats/Format6",
+                "Records/Format2",
+            ],
             packageAccess: false),
     ]
 )

@@ -674,11 +674,12 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              oneOf: [{required: [state]}, {required: [set]}]
+              oneOf: [{required: [state]}, {required: [set]}, {required: [asOf]}]
               properties:
                 revision: {type: string, description: Only a preview may leave it out}
                 state: {description: The whole new state}
                 set: {type: object, description: New values by path, examples: [{gold: 100, items.0.name: tea}]}
+                asOf: {type: string, description: "An `entry` of the history or a time, whose state is put back, also into a stopped entity"}
       responses:
         "200":
           description: The outcome is `notExecuted` after a preview, or if nothing differs
@@ -692,6 +693,74 @@ paths:
                   revision: {type: string, description: That of the state which the entity has now}
                   difference: {$ref: "#/components/schemas/Difference"}
                   setAside: {type: string, description: The id of the old state}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/processes/{id}/changes:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/idInQuery"}
+      - {$ref: "#/components/parameters/hub"}
+      - {$ref: "#/components/parameters/changedBy"}
+      - {$ref: "#/components/parameters/changedProperty"}
+      - {$ref: "#/components/parameters/changesAfter"}
+      - {name: release, in: query, schema: {type: string}}
+      - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
+    get:
+      tags: [state]
+      summary: The history of an entity, which may sleep or be stopped; needs the full token or the right `--edit KIND`
+      operationId: changesOfEntity
+      responses:
+        "200": {$ref: "#/components/responses/Changes"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/changes:
+    parameters:
+      - {name: kind, in: query, required: true, schema: {type: string, minLength: 1}}
+      - {name: release, in: query, required: true, schema: {type: string, minLength: 1}}
+      - {$ref: "#/components/parameters/hub"}
+      - {$ref: "#/components/parameters/changedBy"}
+      - {$ref: "#/components/parameters/changedProperty"}
+      - {$ref: "#/components/parameters/changesAfter"}
+      - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
+    get:
+      tags: [state]
+      summary: All that a release has changed in a kind, entity by entity; needs the same rights
+      operationId: changesOfRelease
+      responses:
+        "200": {$ref: "#/components/responses/Changes"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/changes/revert:
+    parameters:
+      - {name: kind, in: query, required: true, schema: {type: string, minLength: 1}}
+      - {name: release, in: query, required: true, schema: {type: string, minLength: 1}}
+      - {$ref: "#/components/parameters/hub"}
+      - {$ref: "#/components/parameters/changedBy"}
+      - {$ref: "#/components/parameters/changedProperty"}
+      - {$ref: "#/components/parameters/changesAfter"}
+      - {name: preview, in: query, description: Whether to change nothing, schema: {type: boolean, default: false}}
+    post:
+      tags: [state]
+      summary: Takes a property, or else whole states, back to the values before a release; needs the same rights
+      operationId: revert
+      responses:
+        "200":
+          description: One page of the entities. Repeat the request with `next` as `after`, until there is none
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [entities]
+                properties:
+                  next: {type: string}
+                  entities:
+                    type: array
+                    items:
+                      type: object
+                      required: [id]
+                      properties:
+                        id: {type: string}
+                        difference: {$ref: "#/components/schemas/Difference"}
+                        setAside: {type: string, description: The id of the old state}
+                        skipped: {type: string, description: Why the entity keeps its value}
+                        failed: {type: string, description: The error of its edit}
         default: {$ref: "#/components/responses/Fault"}
   /v1/replaced-states:
     parameters:
@@ -1178,6 +1247,9 @@ components:
   securitySchemes:
     token: {type: http, scheme: bearer}
   parameters:
+    changedBy: {name: method, in: query, description: Only changes by this method, schema: {type: string}}
+    changedProperty: {name: property, in: query, description: Only changes at this path, schema: {type: string}}
+    changesAfter: {name: after, in: query, description: The `next` of the page before, schema: {type: string}}
     id:
       name: id
       in: path
@@ -1212,6 +1284,40 @@ components:
               seconds: {type: [number, "null"], exclusiveMinimum: 0, maximum: 3600, default: 25, description: How long it may take}
 
   responses:
+    Changes:
+      description: Entries of histories, each entity's newest first. A page may be short or empty although more follow
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [entries, isKept, endsInGap]
+            properties:
+              next: {type: string}
+              isKept: {type: boolean, description: Whether the kind keeps a history in this node's release}
+              endsInGap: {type: boolean, description: The state has changed without an entry since the newest one}
+              entries:
+                type: array
+                items:
+                  type: object
+                  required: [id, entry, time, calls, followsGap]
+                  properties:
+                    id: {type: string, description: The entity}
+                    entry: {type: string}
+                    time: {type: string, format: date-time}
+                    release: {type: string}
+                    difference: {$ref: "#/components/schemas/Difference"}
+                    followsGap: {type: boolean}
+                    calls:
+                      type: array
+                      items:
+                        type: object
+                        required: [method, origin, count]
+                        properties:
+                          method: {type: string}
+                          origin: {type: string, examples: [user, operator, timer, sender, activity, transaction, code]}
+                          name: {type: string}
+                          transaction: {type: string}
+                          count: {type: integer}
     Drained:
       description: What became of them
       content:

@@ -37,6 +37,26 @@
             #expect(try await Set(store.read(states.map(\.key))) == Set(states.dropFirst()))
         }
 
+        @Test("a state's companions are written if and only if it is", arguments: [true, false])
+        func companions(isBesideWake: Bool) async throws {
+            let store = PostgresStore.postgres(try await TestDatabase().address)
+            let later = StoredRecord(key: state("stale").key, version: Self.epoch(3), value: [2])
+            _ = try await store.write([fence("late", 3), fence("own", 2), later])
+            for children: [ChildID] in [["late", "own", "stale"], ["usual"]] {
+                var states = children.map(state)
+                for (place, child) in children.enumerated() {
+                    let key = StoredRecord.Key(hub: "entries", part: .child, child: child)
+                    states[place].companions = [StoredRecord(key: key, version: Self.epoch(2), value: [1])]
+                }
+                let records = states + (isBesideWake ? [fence("woken", 2)] : [])
+                let refused = try await store.write(records, reading: children.map { fence($0, 0).key }).refused
+                #expect(Set(refused.map(\.child)) == Set(children).intersection(["late", "stale"]))
+            }
+            #expect(try await store.children(of: "entries", after: nil, limit: 9).map(\.key.child) == ["own", "usual"])
+            #expect(try await store.states(of: "h", after: nil, limit: 9) == [state("own"), later, state("usual")])
+            #expect(try await store.read([fence("woken", 2).key]).count == (isBesideWake ? 1 : 0))
+        }
+
         @Test("the usual save needs only its own function, and any other is handed to the general one")
         func usualSave() async throws {
             let database = try await TestDatabase()

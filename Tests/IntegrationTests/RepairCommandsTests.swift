@@ -12,6 +12,7 @@ import Testing
 struct RepairCommandsTests {
     distributed actor Player: Entity {
         struct State: Codable { var gold = 100, items: [String] = [], note: String? }
+        static var history: Duration? { .seconds(86_400) }
         var state = State()
 
         distributed var summary: String { "\(state.gold) \(state.items.joined())" }
@@ -60,6 +61,28 @@ struct RepairCommandsTests {
         }
     }
 
+    @Test("phub shows a history as text, and brings a stopped entity back")
+    func history() async throws {
+        try await run { cluster, ada in
+            try await withHistoryUser("eve\u{1B}[2J") { try await ada.charge(9, for: "tea") }
+            let lines = try await cluster.phub("history", "Player:ada").output.split(separator: "\n")
+            try #require(lines.count == 5, "\(lines)")
+            #expect(lines[0].contains("charge(_:for:) by user eve") && !lines[0].contains("\u{1B}"))
+            #expect(lines[1] == "    gold: 99 -> 90")
+
+            try await cluster.hubs[0].stop("Player:ada")
+            for (time, status) in [("25:00", 64), ("2001-01-01 10:00", 1), (String(lines[0].prefix(23)), 0)] {
+                let result = try await cluster.phub("edit", "Player:ada", "--as-of", time, "--yes")
+                #expect(Int(result.status) == status, "\(result)")
+            }
+            #expect(try await ada.summary == "90 tea")
+            let last = try await cluster.phub("history", "Player:ada", "--limit", "1").output
+            #expect(last.contains("(edit) by operator (full access)") && last.contains("--after"), "\(last)")
+            let revert = try await cluster.phub("revert", "--kind", "Player", "--release", "7", "--yes")
+            #expect(revert.output == "reverted: 0, skipped: 0, failed: 0\n")
+        }
+    }
+
     @Test("an edit needs its own right, the revision, and values that fit")
     func refusals() async throws {
         try await run { cluster, ada in
@@ -72,6 +95,12 @@ struct RepairCommandsTests {
             tokens.append(try AdminToken(file: AdminToken.path(in: cluster.directory, for: .read)))
             for (token, status) in zip(tokens, [403, 403, 200, 403]) {
                 #expect(try await cluster.send(.GET, path, token: token.text).status == status)
+                for (method, path) in [
+                    (HTTPMethod.GET, "/v1/processes/Player:ada/changes"), (.GET, "/v1/changes?kind=Player&release=1"),
+                    (.POST, "/v1/changes/revert?kind=Player&release=1"),
+                ] {
+                    #expect(try await cluster.send(method, path, token: token.text).status == status)
+                }
                 let answer = try await cluster.send(
                     .POST, "\(path)?preview=true", #"{"set":{"gold":1}}"#, token: token.text)
                 #expect(answer.status == status)

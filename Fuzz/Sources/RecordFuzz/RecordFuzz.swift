@@ -11,6 +11,7 @@ public func fuzzRecords(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = [UInt8](UnsafeRawBufferPointer(start: start, count: count))
     _ = try? StoredHead(input, version: [], at: 0)?.joined(to: input)
     _ = EventCursor(String(decoding: input, as: UTF8.self))
+    fuzzHistory(input)
 
     var writer = ByteWriter()
     guard (try? writer.lengthPrefixed({ $0.raw(input) })) != nil else { return 0 }
@@ -30,4 +31,19 @@ public func fuzzRecords(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     for timer in agenda.next(at: .zero, wall: 1 << 60, isInTurn: false).timers { _ = timer.missedTicks(at: 1 << 60) }
     agenda.publish([1])
     return 0
+}
+
+/// Reads the input as each record of a history, and its halves as two states.
+private func fuzzHistory(_ input: [UInt8]) {
+    let old = Array(input.prefix(input.count / 2))
+    let new = Array(input.dropFirst(old.count))
+    precondition(ByteDifference.apply(ByteDifference.between(old, new), to: old) == new)
+    _ = ByteDifference.apply(old, to: new)
+    if let change = PastChange(old) { _ = PastStep.replay([change], of: "a", from: ChapterBase(new), after: nil) }
+    var sweep = HistorySweep()
+    if let summary = ChapterSummary(input) { _ = sweep.cuts(at: summary, keptFor: nil, at: 1 << 60) }
+    var writer = HistoryWriter(of: "a", release: "", keptFor: .seconds(60), fresh: nil)
+    writer.adopt(HistoryTail(end: input), taken: PastState(version: 1, bytes: old), stored: nil, exists: true)
+    writer.took(PastState(version: 1, bytes: new), at: 1 << 60)
+    writer.stopped(by: CallOrigin(), at: 1 << 60)
 }

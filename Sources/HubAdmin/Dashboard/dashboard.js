@@ -62,7 +62,7 @@ function processPath(key, rest = "") {
     return `v1/processes/-${rest}?${new URLSearchParams({ id, hub })}`;
 }
 
-const historyPath = (key) => `${processPath(key, "/history")}&limit=${historyPageSize}`;
+const historyPath = (key) => `${processPath(key, "/changes")}&limit=${historyPageSize}`;
 const nodePath = (name) => `v1/nodes/${encodeURIComponent(name)}`;
 
 // MARK: Addresses
@@ -386,15 +386,16 @@ async function loadKind(key, { kind, hub }) {
 async function loadProcess() {
     const key = state.open;
     if (key === null) return;
-    const paths = [processPath(key), processPath(key, "/why"), historyPath(key)];
-    const [process, place, past] = await Promise.allSettled(paths.map((path) => ask(path)));
+    const paths = [processPath(key), processPath(key, "/why"), processPath(key, "/history")];
+    if (state.access !== "read") paths.push(historyPath(key));
+    const [process, place, past, changes] = await Promise.allSettled(paths.map((path) => ask(path)));
     if (state.open !== key) return;
     const isGone = process.reason?.status === 404;
     $("process").classList.toggle("gone", isGone);
     showProcess(process.value ?? { state: isGone ? "stopped, or never started" : process.reason.message }, place.value?.placement ?? "");
     if (past.value) showEvents("history", past.value.events ?? []);
-    const fault = state.access === "read" ? "This token may not read histories." : past.reason && `Not known: ${past.reason.message}`;
-    state.timeline.update(past.value ?? {}, fault);
+    const fault = changes ? changes.reason && `Not known: ${changes.reason.message}` : "This token may not read histories.";
+    state.timeline.update(changes?.value ?? {}, fault);
     if (process.value && process.value.kind !== state.kind) loadKind(key, process.value).catch(() => {});  // The next time will do.
     const isEntity = process.value?.id.startsWith(`${process.value.kind}:`);
     if (process.value) $("process-entity").hidden = !isEntity;

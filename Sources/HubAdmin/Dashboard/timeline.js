@@ -15,7 +15,7 @@ import { make, part, plural, show } from "./elements.js";
  * @property {Call[]} calls
  * @property {Difference} [difference]
  * @property {boolean} followsGap
- * @typedef {{ entries?: Entry[], next?: string, isKept?: boolean }} Answer
+ * @typedef {{ entries?: Entry[], next?: string, isKept?: boolean, endsInGap?: boolean }} Answer
  */
 
 const $ = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));
@@ -88,6 +88,8 @@ export class Timeline {
         } else if (answer.isKept === false) {
             $("timeline-note").append(
                 "This kind keeps no history. ", make("code", "static var history"), " turns it on.");
+        } else if (answer.endsInGap) {
+            $("timeline-note").append("The state has changed since the newest entry, and that was not recorded.");
         } else if (this.entries.length === 0) {
             $("timeline-note").append("No change is recorded.");
         }

@@ -233,7 +233,7 @@ extension CopyMessage {
         }
         switch self {
         case .state(let child, let copy): return .state(child, changed(copy))
-        case .stray(let child, let copy): return .stray(child, changed(copy))
+        case .possibleFork(let child, let copy): return .possibleFork(child, changed(copy))
         case .candidate(let candidate, let copy): return .candidate(candidate, changed(copy))
         case .restore(let copy, let request): return .restore(changed(copy), request: request)
         case .aside(let copy): return .aside(changed(copy))
@@ -250,7 +250,7 @@ extension CopyMessage {
     /// The bytes of the state that it carries, which go in the bulk lane if they are many.
     fileprivate var stateBytes: [UInt8]? {
         switch self {
-        case .state(_, let copy), .stray(_, let copy), .candidate(_, let copy), .restore(let copy, _),
+        case .state(_, let copy), .possibleFork(_, let copy), .candidate(_, let copy), .restore(let copy, _),
             .aside(let copy):
             copy.state.content
         case .store(.states(_, let bytes)), .store(.inquiry(_, let bytes)): bytes

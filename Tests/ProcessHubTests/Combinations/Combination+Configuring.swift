@@ -61,6 +61,7 @@ extension Combination {
         if hasEntities {
             (hub.processes, hub.activities) = ([process, StoryEntity.self, StoryRoom.self], [StoryActivity.self])
         }
+        if hasHistories { hub.processes.append(StoryDiary.self) }
         hub.allowsTransactions = transactions == .transactions
         if interceptors == .intercepted { hub.interceptors = [.metrics] }
         switch distribution {

@@ -29,6 +29,13 @@ distributed actor StoryEntity: Entity {
     distributed func doubled(_ answer: SendAnswer<Int>) { if case .value(let number) = answer { state += number } }
 }
 
+distributed actor StoryDiary: Entity {
+    static var history: Duration? { .seconds(3_600) }
+    var state = 0
+
+    distributed func write() { state += 1 }
+}
+
 distributed actor StoryRoom: PresenceTracking {
     typealias Event = Int
     var state = 0
@@ -54,6 +61,7 @@ struct StoryActivity: Activity {
 extension Combination {
     /// An entity has one state, and names no nodes.
     var hasEntities: Bool { !isActiveActive && distribution != .guided }
+    var hasHistories: Bool { hasEntities && store == .sharedStore }
     var hasTransactions: Bool { transactions == .transactions && store == .sharedStore }
 }
 
@@ -76,6 +84,19 @@ extension Story {
         try demand(try await list.next()?.items == ["e"], "a live list lacks the entity")
         try await editEntity(id)
         try await transfer(5)
+        guard settings.hasHistories else { return }
+        let diary = hub[StoryDiary.self, "d"]
+        try await diary.write()
+        try await hub.move(diary.id.child, to: "c")
+        try await diary.write()
+    }
+
+    private func readHistory() async throws {
+        try await hub[StoryDiary.self, "d"].write()
+        let entries = try await hub.history(of: StoryDiary.self, "d").entries
+        try demand(
+            entries.map(\.after) == [3, 2, 1] && !entries.contains(where: \.followsGap), "the history is \(entries)")
+        try await hub.stop(hub[StoryDiary.self, "d"].id.child)
     }
 
     /// Changes the entity that is killed next together with another, if the settings allow that.
@@ -105,6 +126,7 @@ extension Story {
 
     func countEntities() async throws {
         guard settings.hasEntities else { return }
+        if settings.hasHistories { try await readHistory() }
         if settings.hasTransactions {
             try await transfer(-5)
             let lender = hub[StoryEntity.self, "lender"]

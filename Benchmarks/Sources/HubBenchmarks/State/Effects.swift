@@ -7,7 +7,7 @@ internal import ProcessHub
 
 /// Each method changes the state, and does one more thing that applications do.
 distributed actor Clerk: Entity {
-    enum Work: String, CaseIterable { case plain, send, timer }
+    enum Work: String, CaseIterable { case plain, send, timer, history }
 
     var state = 0
 
@@ -25,11 +25,19 @@ distributed actor Clerk: Entity {
 
     nonisolated func perform(_ work: Work) async throws {
         switch work {
-        case .plain: try await count()
+        case .plain, .history: try await count()
         case .send: try await forward()
         case .timer: try await remind()
         }
     }
+}
+
+/// A ``Clerk`` that keeps a history.
+distributed actor Chronicler: Entity {
+    static var history: Duration? { .seconds(86_400) }
+    var state = 0
+
+    distributed func count() { state += 1 }
 }
 
 #if Postgres
@@ -38,7 +46,7 @@ distributed actor Clerk: Entity {
         mutating func addEffects(port: Int) {
             for work in Clerk.Work.allCases {
                 add("effects: \(work)") { [milliseconds = 4 * milliseconds] in
-                    let keepers = try Keepers(.postgres, database: .empty(on: port))
+                    let keepers = try Keepers(.postgres, database: .empty(on: port, named: "clerks_\(work)"))
                     _ = try keepers.ask("clerks \(work) 1000 64 2000")
                     try await Task.sleep(for: .seconds(1))
                     let (before, rate) = (keepers.cpu, try keepers.ask("clerks \(work) 1000 64 \(milliseconds)")[0])
@@ -47,6 +55,7 @@ distributed actor Clerk: Entity {
                     return [.rate: rate, .cpu: cpu, .p50: try keepers.ask("clerks \(work) 1000 1 \(milliseconds)")[1]]
                 }
             }
+            bars.append(Bar("effects: history", .rate, .atLeast(0.7), of: "effects: plain"))
             for (work, cpu) in [(Clerk.Work.send, 2.2), (.timer, 2.5)] {
                 bars.append(Bar("effects: \(work)", .cpu, .atMost(cpu), of: "effects: plain"))
                 bars.append(Bar("effects: \(work)", .p50, .atMost(1.2), of: "effects: plain"))

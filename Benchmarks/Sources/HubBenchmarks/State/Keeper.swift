@@ -67,6 +67,7 @@ struct Keeper: Sendable {
             // A kind with fields makes the nodes build an index, which would change the other cases.
             if words.last?.contains("/sales_") == true { $0.processes += [Sale.self] }
             if words.last?.hasSuffix("/memos") == true { $0.processes += [Memo.self] }
+            if words.last?.hasSuffix("/clerks_history") == true { $0.processes += [Chronicler.self] }
             if words[0] == bystander { $0.processes = [] }
             if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
@@ -165,6 +166,9 @@ struct Keeper: Sendable {
         #endif
         case "clerks":
             guard let work = Clerk.Work(rawValue: request[1]) else { throw WrongAnswer() }
+            if work == .history {
+                return try await measure(numbers) { try await hub[Chronicler.self, "\($0)"].count() }
+            }
             return try await measure(numbers) { try await hub[Clerk.self, "\($0)"].perform(work) }
         case "memos": return try await measure(numbers) { _ = try await hub[Memo.self, "\($0)"].write() }
         case "lag": return try await Memo.delays(in: hub)

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import Foundation
+import HubTesting
+import HubWire
+import TestSupport
+import Testing
+
+@testable import ProcessHub
+
+@Suite("Histories", .live)
+struct HistoryTests {
+    struct Belongings: Codable, Equatable {
+        var gold = 100
+        var items: Set<String> = []
+    }
+
+    distributed actor Hero: Entity {
+        struct Poor: Error {}
+        static var kind: ProcessKind { "Hero" }
+        static var history: Duration? { .seconds(8_000) }
+        var state = Belongings()
+
+        distributed func read() -> Belongings { state }
+        distributed func find(_ item: String) { state.items.insert(item) }
+        distributed func ruin() { state.gold = 0 }
+        distributed func quit() { context.stop() }
+
+        distributed func earn(_ gold: Int) throws {
+            state.gold += gold
+            if state.gold < 0 { throw Poor() }
+        }
+
+        distributed func promise(_ other: Hero) async throws {
+            try await send(to: other) { try await $0.earn(1) }
+            try await schedule("wage", after: .seconds(600)) { try await $0.earn(2) }
+        }
+    }
+
+    distributed actor ForgetfulHero: Entity {
+        static var kind: ProcessKind { "Hero" }
+        var state = Belongings()
+
+        distributed func ruin() { state.gold = 0 }
+    }
+
+    distributed actor MigratedHero: Entity {
+        static var kind: ProcessKind { "Hero" }
+        static var history: Duration? { .seconds(8_000) }
+        static var stateVersion: Int { 2 }
+        static func migrate(_ old: EncodedState) -> Belongings { Belongings(gold: -1) }
+        var state = Belongings()
+
+        distributed func read() -> Belongings { state }
+    }
+
+    distributed actor Saga: Entity, Journaled {
+        static var history: Duration? { .seconds(8_000) }
+        var state: [String] = []
+
+        distributed func add(_ line: String) throws { try record(line) }
+        func apply(_ change: String) { state.append(change) }
+    }
+
+    private let store = MemoryStore()
+
+    private func setup(_ hero: any HubProcess.Type = Hero.self) -> @Sendable (inout HubConfiguration) -> Void {
+        { [store] in
+            $0.processes = [hero, Saga.self]
+            $0.store = store
+            $0.allowsTransactions = true
+        }
+    }
+
+    private func run(nodes: Int = 1, _ body: (TestCluster) async throws -> Void) async throws {
+        try await withTestCluster(nodes: nodes, configure: setup(), body: body)
+    }
+
+    /// Oldest first.
+    private func story(of key: String, in hub: Hub) async throws -> [String] {
+        let page = try await hub.history(of: Hero.self, key)
+        let lines = page.entries.reversed().map { entry in
+            let calls = entry.calls.map { "\($0.method) \($0.origin.rawValue) \($0.name ?? "-")" }.joined(
+                separator: ", ")
+            return "\(entry.followsGap ? "gap, " : "")\(calls) \(entry.after.map { "\($0.gold)" } ?? "-")"
+        }
+        return page.endsInGap ? lines + ["gap"] : lines
+    }
+
+    private func records(of hub: Hub) -> [StoredRecord] {
+        store.children(of: StoredForm.histories(of: hub.id), after: nil, limit: .max)
+    }
+
+    private func goBack(_ id: ChildID, to time: UInt64?, in hub: Hub) async throws {
+        var edit = StateEdit()
+        edit.goBack(to: try #require(time))
+        _ = try await hub.edit(id, of: Hero.kind, edit)
+    }
+
+    @Test("each change has its origin, through sleeps, moves and crashes, and no other call leaves an entry")
+    func origins() async throws {
+        try await run(nodes: 2) { cluster in
+            var ada: Hero { cluster.hub[Hero.self, "ada"] }
+            var bob: Hero { cluster.hub[Hero.self, "bob"] }
+            _ = try await ada.read()
+            try await withHistoryUser("ada l.") { try await ada.earn(5) }
+            try await ada.earn(0)
+            await #expect(throws: (any Error).self) { try await ada.earn(-500) }
+            try await withHistoryUser("ada l.") { try await ada.promise(bob) }
+            try await cluster.advance(by: .seconds(601))
+            try await cluster.deploy(setup())
+            for amount in [-500, 10] {
+                try? await cluster.hub.transaction {
+                    try await ada.earn(-amount)
+                    try await bob.earn(amount)
+                }
+            }
+            try await cluster.restartAll(crashing: true)
+            let hub = cluster.hub
+            #expect(
+                try await story(of: "ada", in: hub) == [
+                    "earn(_:) user ada l. 105", "earn(_:) timer wage 107", "earn(_:) transaction - 97",
+                ])
+            #expect(
+                try await story(of: "bob", in: hub) == ["earn(_:) sender Hero:ada 101", "earn(_:) transaction - 111"])
+            let id = try #require(try await hub.history(of: Hero.self, "ada").entries[0].calls[0].transaction)
+            #expect(try await hub.history(of: Hero.self, "bob").entries[0].calls[0].transaction == id)
+        }
+    }
+
+    @Test("after a crash at any save, each call has one entry", .needs(.fullRun))
+    func crashes() async throws {
+        try await withCrashAtEverySave {
+            try await withTestCluster(nodes: 2, store: .shared) {
+                $0.processes = [Hero.self]
+            } body: { cluster in
+                for key in ["1", "2"] {
+                    try await withIdempotencyKey(key) { try await cluster.hub[Hero.self, "ada"].earn(1) }
+                }
+                #expect(try await story(of: "ada", in: cluster.hub) == ["earn(_:) code - 101", "earn(_:) code - 102"])
+            }
+        }
+    }
+
+    @Test("pages of many calls at once join up")
+    func pages() async throws {
+        try await run { cluster in
+            let ada = cluster.hub[Hero.self, "ada"]
+            try await withThrowingDiscardingTaskGroup { group in
+                for _ in 0..<100 { group.addTask { try await ada.earn(1) } }
+            }
+            for _ in 0..<260 { try await ada.earn(1) }
+            for isOfRelease in [false, true] {
+                var gold = 460
+                var cursor: String?
+                repeat {
+                    let page =
+                        try await isOfRelease
+                        ? cluster.hub.history(of: Hero.self, release: "", after: cursor)
+                        : cluster.hub.history(of: Hero.self, "ada", after: cursor)
+                    for entry in page.entries {
+                        try #require(entry.after?.gold == gold && !entry.followsGap)
+                        gold -= entry.calls[0].count
+                    }
+                    cursor = page.next
+                } while cursor != nil
+                #expect(gold == 100)
+            }
+            await #expect(throws: HubError.self) {
+                try await cluster.hub.history(of: Hero.self, "ada", after: "1-2-Hero:bob")
+            }
+            await #expect(throws: HubError.self) { try await cluster.hub.history(of: Hero.self, "ada", limit: 0) }
+        }
+    }
+
+    @Test("a stopped entity can be brought back until its time is over, and an erased one leaves nothing")
+    func ends() async throws {
+        try await run { cluster in
+            let hub = cluster.hub
+            let sweeper = try cluster.hub(on: "a").runtime
+            for key in ["ada", "bob"] { try await hub[Hero.self, key].earn(1) }
+            try await withHistoryUser("bob") { try await hub[Hero.self, "bob"].quit() }
+            try await cluster.advance(by: .seconds(7_000))
+            try await sweeper.sweepHistories()
+            #expect(try await story(of: "bob", in: hub) == ["earn(_:) code - 101", "(stop) user bob -"])
+            try await cluster.advance(by: .seconds(1_500))
+            #expect(try await story(of: "bob", in: hub) == [])
+            try await cluster.advance(by: .seconds(1_000))
+            try await sweeper.sweepHistories()
+            #expect(records(of: hub).isEmpty)
+
+            try await hub.stop("Hero:ada")
+            let stop = try #require(try await hub.history(of: Hero.self, "ada").entries.first)
+            await #expect(throws: HubError.self) { try await goBack("Hero:ada", to: 1, in: hub) }
+            try await goBack("Hero:ada", to: UInt64(stop.id).map { $0 - 1_000 }, in: hub)
+            #expect(try await story(of: "ada", in: hub) == ["(stop) code - -", "(edit) code - 101"])
+            try await hub.erase(Hero.self, "ada")
+            #expect(records(of: hub).isEmpty)
+        }
+    }
+
+    @Test("a release without a history leaves a gap, and a migration an entry that any release can show")
+    func releases() async throws {
+        try await run { cluster in
+            try await cluster.hub[Hero.self, "ada"].earn(1)
+            try await cluster.deploy(setup(ForgetfulHero.self))
+            try await cluster.hub[ForgetfulHero.self, "ada"].ruin()
+            try await cluster.deploy(setup())
+            #expect(try await story(of: "ada", in: cluster.hub) == ["earn(_:) code - 101", "gap"])
+            try await cluster.hub[Hero.self, "ada"].earn(1)
+            #expect(try await story(of: "ada", in: cluster.hub) == ["earn(_:) code - 101", "gap, earn(_:) code - 1"])
+            try await cluster.deploy(setup(MigratedHero.self))
+            _ = try await cluster.hub[MigratedHero.self, "ada"].read()
+            try await cluster.advance(by: .seconds(600))
+            try await cluster.deploy(setup())
+            let last = try await cluster.hub.changes(HistorySearch(.entity("Hero:ada"))).entries[0]
+            #expect(last.entry.calls.map(\.method) == ["(migration)"])
+            #expect(last.difference?.changes.map { [$0.path, $0.old, $0.new] } == [["gold", "1", "-1"]])
+        }
+    }
+
+    @Test("a revert mends exactly a release's victims, and keeps what has happened since")
+    func revert() async throws {
+        try await run { cluster in
+            func hero(_ number: Int) -> Hero { cluster.hub[Hero.self, "\(number)"] }
+            for number in 0..<40 { try await hero(number).earn(number) }
+            let bad = try await cluster.addNode(traits: NodeTraits(labels: ["version": "42"]))
+            try await cluster.leave("a")
+            for number in 0..<40 { try await number < 30 ? hero(number).ruin() : hero(number).earn(1) }
+            try await cluster.addNode()
+            try await cluster.leave(bad)
+            try await hero(0).earn(7)
+            for amount in [7, -7] { try await hero(1).earn(amount) }
+            try await cluster.hub.stop("Hero:2")
+            try await hero(3).find("sword")
+
+            var search = HistorySearch(.kind("Hero"))
+            (search.release, search.property, search.method) = ("42", "gold", "ruin")
+            #expect(try await cluster.hub.changes(search).entries.count == 30)
+            for (isPreview, count) in [(true, 27), (false, 27), (false, 0)] {
+                var entities: [RevertedEntity] = []
+                repeat {
+                    let page = try await cluster.hub.revert(search, isPreview: isPreview)
+                    entities += page.entities
+                    search.cursor = page.next
+                } while search.cursor != nil
+                #expect(entities.filter { $0.skipped != nil }.map(\.id) == ["Hero:0", "Hero:1", "Hero:2"])
+                #expect(entities.count { $0.difference != nil } == count)
+            }
+            #expect(try await hero(3).read() == Belongings(gold: 103, items: ["sword"]))
+            #expect(try await [hero(0).read().gold, hero(29).read().gold, hero(30).read().gold] == [7, 129, 131])
+            let late = StateEdit(changing: "gold", from: .literal("0"), to: .literal("100"))
+            let error = await #expect(throws: HubError.self) { try await cluster.hub.edit("Hero:0", of: "Hero", late) }
+            #expect(error?.code == .stale)
+        }
+    }
+
+    @Test("a journal that is larger than a call takes part in transactions, and its entries stay small")
+    func largeState() async throws {
+        try await run { cluster in
+            let saga = cluster.hub[Saga.self, "s"]
+            for letter in "abc" { try await saga.add(String(repeating: letter, count: 400_000)) }
+            try await cluster.advance(by: .seconds(1_100))
+            let before = records(of: cluster.hub).map(\.value.count).reduce(0, +)
+            for number in 0..<10 {
+                try await cluster.hub.transaction { try await saga.add("\(number)") }
+            }
+            #expect(records(of: cluster.hub).map(\.value.count).reduce(0, +) - before < 1_210_000)
+            let page = try await cluster.hub.history(of: Saga.self, "s")
+            #expect(page.entries.map { $0.after?.last } == (3...9).reversed().map { "\($0)" })
+            #expect(page.next != nil)
+        }
+    }
+
+    @Test("a hub refuses a history that its store cannot keep", arguments: [TestStore.none, .perNode])
+    func unfit(store: TestStore) async {
+        let error = await #expect(throws: HubError.self) {
+            try await withTestCluster(nodes: 1, store: store, configure: { $0.processes = [Hero.self] }, body: { _ in })
+        }
+        #expect(error?.message.hasPrefix("Hero keeps a history") == true)
+    }
+}
