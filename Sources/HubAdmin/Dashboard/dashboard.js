@@ -124,6 +124,7 @@ async function loadOverview() {
     state.access = overview.access;
     state.skew = Date.parse(overview.time) - Date.now();
     state.nodes = overview.nodes.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    markDeploys(overview.deploys ?? []);
     // The members decide which samples there are, and where a process can move.
     const members = state.nodes.map((node) => `${node.name} ${node.isAnswering}`).join();
     if (members !== state.members) {
@@ -145,7 +146,6 @@ async function loadOverview() {
     showLoads("queues", overview.queues);
     showActivities(overview.activities ?? []);
     showMethods(overview.methods ?? []);
-    markDeploys(overview.deploys ?? []);
     showEvents("feed", overview.events);
 }
 

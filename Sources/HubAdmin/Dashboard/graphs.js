@@ -47,9 +47,8 @@ export function addPoints(answer, now) {
 export function forgetPoints() { points = []; }
 
 export function markDeploys(news) {
-    if (JSON.stringify(news) === JSON.stringify(deploys)) return;
     deploys = news;
-    draw();
+    if (points.length > 0) draw();
 }
 
 /** Beyond the style sheet's colours, hues are a golden angle apart. */

@@ -163,7 +163,7 @@ export class Timeline {
         part(row, "save").hidden = !differs && !$("process").classList.contains("gone");
         part(row, "save").onclick = async () => {
             if (!await this.edit(row, { asOf, revision: answer.revision }, false)) return;
-            this.follow(`The state of ${new Date(time).toLocaleString("en-GB")} is back.`);
+            this.follow(`The state of ${new Date(time).toLocaleString("en-GB")} was put back.`);
         };
     }
 
