@@ -27,9 +27,10 @@ const env = { ...process.env, PHUB_STATUS: work };
 const phub = async (...words) => (await promisify(execFile)(program, words, { env })).stdout.trim();
 const nodes = {};
 
-async function start(name) {
+async function start(name, release) {
     const child = spawn(program, ["node"], { stdio: ["ignore", "pipe", "ignore"], env: {
-        ...env, PHUB_NAME: name, PHUB_CLUSTER: "shop", PHUB_SEEDS: nodes.a?.address ?? "", PHUB_REPLICAS: "2", PHUB_STORE: join(work, name) } });
+        ...env, PHUB_LABELS: `version=${release}`,
+        PHUB_NAME: name, PHUB_CLUSTER: "shop", PHUB_SEEDS: nodes.a?.address ?? "", PHUB_REPLICAS: "2", PHUB_STORE: join(work, name) } });
     const node = nodes[name] = { child, ended: new Promise((done) => child.once("exit", done)) };
     let text = "";
     child.stdout.on("data", (more) => { text += more; });
@@ -61,7 +62,7 @@ const shows = (browser, selector, pattern) => browser.until(`${pattern} in ${sel
 const click = (browser, selector) => browser.run((selector) => document.querySelector(selector).click(), selector);
 
 async function night(browser) {
-    for (const name of ["a", "b", "c"]) await start(name);
+    for (const name of ["a", "b", "c"]) await start(name, 41);
     token = await phub("token");
     await sleep(1500);
     for (const [kind, name, count] of [["counter", "visits", 120], ["auction", "lot", 40], ["slow", "report", 6]]) {
@@ -75,8 +76,13 @@ async function night(browser) {
     await sleep(1000 * seconds);
     await shows(browser, "#verdict", /^ ?All nodes answer/);
     await shows(browser, "#graphs", /counter \d/);
+    await shows(browser, "#methods", /auction\.bid\(amount:bidder:\) [\d,]+ 0 [1-9]/);
     await browser.picture(join(folder, "healthy.png"), true);
 
+    nodes.b.child.kill("SIGTERM");
+    await nodes.b.ended;
+    await start("b", 42);
+    await sleep(3000);
     nodes.c.child.kill("SIGKILL");
     await post("processes", { id: "mailer", kind: "crasher" });
     await post("processes", { id: "search-index", kind: "slow" });
@@ -87,7 +93,8 @@ async function night(browser) {
         await browser.goto(await phub("dashboard", "--via", via));
         await shows(browser, "#verdict", /Node c died .* nothing listens.*mailer fails: .*Crash.*search-index on [ab] is by far the busiest/);
         await shows(browser, "#queues", /search-index/);
-        await shows(browser, "#feed", /c died/);
+        await shows(browser, "#feed", /c died.*Release 42 was deployed, first on b/);
+        await shows(browser, "#graphs", /release 42/);
         await shows(browser, "#graphs", /Memory.*a \d+ MB.*b \d+ MB.*c –/);
         const top = await phub("top", "--via", via);
         assert.match(top, /c is DEAD[^]*mailer .*Crash[^]*busiest.*\nsearch-index/);
@@ -103,15 +110,18 @@ async function night(browser) {
     await browser.goto(await browser.run(() => location.href));
     await shows(browser, "#process", /mailer.*Crash.*in a row.*mailer failed on/);
     await browser.picture(join(folder, "sick-process.png"));
-    await browser.run(() => document.querySelector("#to-overview").click());
+    await click(browser, "#to-overview");
     await browser.until("the address of the overview", () => location.search === "");
     console.log("✔ a process has a link");
 
     await call("lot-1", "close", 600);
     await browser.goto(`${nodes.a.url}/?process=lot-1`);
-    await shows(browser, "#process", /\(active\), \w \(passive\).*Timer close: close\(\) in \d+ min/);
+    await shows(browser, "#process", /Timer close: close\(\) in \d+ min.*\(active\), \w \(passive\)/);
     await browser.picture(join(folder, "timer.png"));
-    await browser.run(() => document.querySelector("#to-overview").click());
+    await click(browser, "#to-timers");
+    await shows(browser, "#timers", /lot-1 close close\(\).*once/);
+    await browser.picture(join(folder, "timers.png"));
+    await click(browser, "#to-overview");
     console.log("✔ a process's page has its replicas and timers");
 
     isLoading = false;
