@@ -8,6 +8,8 @@ struct InstanceBook {
     private var (isStartAnswered, isEndReported, isStopOrdered, isStopAsked) = (false, false, false, false)
     private var (openStops, openSeals, openSnapshots) = (0, 0, 0)
     private var (isBodyRunning, isHandedOver, isLastStateTaken, isPostponed) = (false, false, false, false)
+    /// A postponed stop became due after the state had left with its request. It is owed here only if the move fails.
+    private var isStopLeftToTarget = false
     /// Whether a move has sealed it.
     private(set) var isSealed = false
     /// It has said that it runs no further turn.
@@ -21,11 +23,16 @@ struct InstanceBook {
         switch event {
         case .stop: (openStops, isStopOrdered) = (openStops + 1, true)
         case .seal: (openSeals, isSealed, isHandedOver) = (1, true, false)
-        case .unseal: (openSeals, isSealed, isHandedOver) = (0, false, false)
+        case .unseal:
+            (openSeals, isSealed, isHandedOver) = (0, false, false)
+            if exchange(&isStopLeftToTarget, with: false), phase == .serving { isStopAsked = true }
         case .snapshotAsked: openSnapshots += 1
         // The last state has the request, for a successor.
         case .stopAsked(true?) where phase == .ending && !isLastStateTaken: break
         case .stopAsked where phase == .ending && (isPostponed || life.end?.savesStop == true): break
+        case .stopAsked(false?) where isPostponed && isHandedOver && phase == .serving:
+            isStopAsked = false
+            isStopLeftToTarget = true
         case .stopAsked(let isPostponed) where phase != .ended:
             isStopAsked = isPostponed != true || life.phase != .serving
             if !isStopAsked { self.isPostponed = true }
