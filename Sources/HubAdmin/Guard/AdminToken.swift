@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Dispatch
 internal import Foundation
 package import ProcessHub
 
@@ -19,14 +18,16 @@ package struct AdminToken: Sendable {
 
     /// The text of a file that only this user can read.
     static func secret(in path: String) throws(HubError) -> String {
-        var status = stat()
-        guard lstat(path, &status) == 0 else {
+        // It follows no link. `stat` would not compile in some batches, in which the compiler takes it for Dispatch's.
+        guard let status = try? FileManager.default.attributesOfItem(atPath: path) else {
             throw Self.fault("\(path): token file not found; start a node to create it")
         }
-        guard status.st_mode & S_IFMT == S_IFREG, status.st_uid == geteuid() else {
+        guard status[.type] as? FileAttributeType == .typeRegular,
+            (status[.ownerAccountID] as? NSNumber)?.uint32Value == geteuid()
+        else {
             throw Self.fault("\(path): the token must be a regular file owned by this user")
         }
-        guard status.st_mode & 0o077 == 0 else {
+        guard let mode = status[.posixPermissions] as? NSNumber, mode.intValue & 0o077 == 0 else {
             throw Self.fault(
                 "\(path): others can read the token. Use `chmod 600`, or remove it and start the node again")
         }

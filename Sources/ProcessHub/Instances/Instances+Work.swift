@@ -79,8 +79,9 @@ extension Instances {
         instance.info.record?.endReports(of: instance)
         instance.info.record?.state.withLock { $0.agenda.freeze(for: heir, leaving: keys) }
         let history = (instance.stateOnly?.kind.flatMap(calls.kinds.plan(of:)) ?? instance.kind).entity?.history
+        let host = history == nil ? nil : calls.home?.environment(of: instance.owner.shownHub)?.history.load()
         return await takeState(of: instance).flatMap { state in
-            let last = instance.endingHistory(in: state, keptFor: history, at: calls.wall)
+            let last = instance.endingHistory(in: state, keptFor: history, host, at: calls.historyWall)
             return Result { () throws(SealFault) in try last.withStopEntry(leaving: keys) }
         }
     }

@@ -48,11 +48,15 @@ extension Entity {
         guard let cell = id.info?.entity, let history = cell.history, let host = id.info?.environment?.history.load()
         else { return nil }
         let isKept = host.isKept()
+        // An entity that stops itself and owes nothing ends with an ordinary snapshot.
+        let stopper = id.info?.isStopAsked == true ? history.stopper.withLock { $0 } : nil
         // To encode the state would cost far more than such a snapshot does.
-        if isKept, call == nil, cell.kind.record.isJournaled, history.writer.withLock({ $0?.hasCalls }) == false {
+        if isKept, call == nil, stopper == nil, cell.kind.record.isJournaled,
+            history.writer.withLock({ $0?.hasCalls }) == false
+        {
             return history.writer.withLock { $0?.tail }
         }
-        let (new, wall) = (pastState, actorSystem.calls.wall)
+        let (new, wall) = (pastState, actorSystem.calls.historyWall)
         guard isKept, let new else {
             history.writer.withLock { $0?.adopt(nil, taken: call == nil ? new : nil, stored: nil, exists: true) }
             return nil
@@ -60,6 +64,7 @@ extension Entity {
         guard let call else {
             return history.writer.withLock { writer in
                 writer?.took(new, at: wall)
+                if let stopper { writer?.stopped(by: stopper, at: wall) }
                 return writer?.tail
             }
         }

@@ -36,8 +36,9 @@ extension Instance {
     /// Adds the entry of a stop to the instance's last state. It runs none of the process's code.
     ///
     /// - Parameter keptFor: the `history` of the process's kind.
-    func endingHistory(in last: HandedState, keptFor: Duration?, at wall: WallTime) -> HandedState {
-        guard let keptFor, let host = info.environment?.history.load(), host.isKept() else { return last }
+    func endingHistory(in last: HandedState, keptFor: Duration?, _ host: HistoryHost?, at wall: WallTime) -> HandedState
+    {
+        guard let keptFor, let host, host.isKept() else { return last }
         var stopped = last
         if let stateOnly {
             guard let contents = try? RecordContents(last) else { return last }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import TestSupport
 import Testing
 
 @testable import HubWire
 
-@Suite("HistoryWriter")
+@Suite("HistoryWriter", .computing)
 struct HistoryWriterTests {
     /// An instance, and a store that writes some of its snapshots.
     private struct World {

@@ -57,6 +57,7 @@ struct HistoryTests {
 
     distributed actor Saga: Entity, Journaled {
         static var history: Duration? { .seconds(8_000) }
+        static var expiry: Duration? { .seconds(2_000) }
         var state: [String] = []
 
         distributed func add(_ line: String) throws { try record(line) }
@@ -197,6 +198,32 @@ struct HistoryTests {
             #expect(try await story(of: "ada", in: hub) == ["(stop) code - -", "(edit) code - 101"])
             try await hub.erase(Hero.self, "ada")
             #expect(records(of: hub).isEmpty)
+        }
+    }
+
+    @Test("an expiry, and a stop with or without a key or a transaction, each leave one entry")
+    func stops() async throws {
+        try await run { cluster in
+            let hub = cluster.hub
+            let ada = hub[Hero.self, "ada"]
+            let ends: [() async throws -> Void] = [
+                { try await hub.stop("Hero:ada") }, { try await ada.quit() },
+                { try await withIdempotencyKey("k") { try await ada.quit() } },
+                { try await hub.transaction { try await ada.quit() } },
+            ]
+            for end in ends {
+                try await ada.earn(1)
+                try await end()
+                try await cluster.settle()
+            }
+            let entries = try await hub.history(of: Hero.self, "ada").entries
+            #expect(entries.map(\.after?.gold) == [nil, 101, nil, 101, nil, 101, nil, 101])
+            #expect(entries.allSatisfy { !$0.followsGap })
+
+            try await hub[Saga.self, "s"].add("once")
+            try await cluster.advance(by: .seconds(3_000))
+            let last = try await hub.history(of: Saga.self, "s").entries.first
+            #expect(last?.calls.map(\.name) == ["expiry"] && last?.before == ["once"])
         }
     }
 
