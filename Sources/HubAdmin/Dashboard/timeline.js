@@ -36,9 +36,10 @@ const origins = {
 /** @param {Call} call */
 function callRow({ method, origin, name, transaction, count }) {
     const [unnamed, named] = origins[origin] || [origin, origin];
+    const isFullAccess = origin === "operator" && name === "(full access)";
     const words = [
         count > 1 && plural(count, "time"),
-        name ? `${named} ${name}` : unnamed,
+        name && !isFullAccess ? `${named} ${name}` : unnamed,
         transaction ? `in the transaction ${transaction}` : origin === "transaction" && "in a transaction",
     ];
     const row = make("li", ` ${words.filter(Boolean).join(" ")}`);
@@ -115,7 +116,7 @@ export class Timeline {
         time.dateTime = time.title = entry.time;
         time.textContent = new Date(entry.time).toLocaleString("en-GB");
         const isStop = entry.calls.some(({ method }) => method === "(stop)");
-        part(row, "release").textContent = entry.release ? `· release ${entry.release}` : "";
+        part(row, "release").textContent = entry.release ? `release ${entry.release}` : "";
         part(row, "calls").append(...entry.calls.map(callRow));
         if (!isStop) part(row, "changes").append(...differenceRows(entry.difference));
         part(row, "gap").hidden = !entry.followsGap;

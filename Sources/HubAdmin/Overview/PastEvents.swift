@@ -31,7 +31,7 @@ extension ShownPastEvent {
         case .partitioned: "\(node) has no quorum and runs no processes: it sees \(detail)"
         case .reunited: "\(node) has a quorum: it sees \(detail)"
         case .deployed: "Release \(detail) was deployed, first on \(node)"
-        case .edited: "The state of \(who) was edited\(detail.isEmpty ? "" : " with the token \(detail)")"
+        case .edited: editText(of: event)
         case .started: "\(who) started on \(node)"
         case .restarted: "\(who) restarted on \(node)"
         case .recovered: "\(who) went on at \(node) after a node was lost"
@@ -44,5 +44,13 @@ extension ShownPastEvent {
         case .duplicated: "\(who) ran twice, as after a partition; \(node) ended one instance"
         case nil: "\(event.id ?? node): \(event.sort)"
         }
+    }
+
+    private static func editText(of event: PastEvent) -> String {
+        let id = event.id ?? ""
+        let token = event.detail.map { " with the token \($0)" } ?? ""
+        // A revert names only its kind.
+        let subject = id.contains(":") ? "The state of \(id) was" : "States of \(id) were"
+        return "\(subject) edited\(token)\(event.count == 1 ? "" : ", as the last of \(event.count) edits")"
     }
 }
