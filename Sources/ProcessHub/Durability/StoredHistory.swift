@@ -61,6 +61,26 @@ struct StoredHistory: Sendable {
         }
     }
 
+    /// An entity's last entry up to a time, and its first after that.
+    func steps(of child: ChildID, around time: UInt64) async throws -> (last: PastStep?, next: PastStep?) {
+        var later: [ChapterID] = []
+        while true {
+            let page = try await page(
+                of: ChapterID.summaries(of: child), after: later.last?.summary, limit: Limits.storePage)
+            let more = page.compactMap { ChapterSummary($0.value)?.id }.filter { $0.start > time }
+            if more.isEmpty { break }
+            later += more
+        }
+        // A failed transaction may have left a chapter without entries.
+        while let oldest = later.last, try await page(of: oldest.entries, limit: 1).isEmpty { later.removeLast() }
+        var found: (last: PastStep?, next: PastStep?)
+        try await walk(child, after: later.last.map { ChildID($0.entries) }) { step in
+            if step.change.time > time { found.next = step } else { found.last = step }
+            return found.last == nil
+        }
+        return found
+    }
+
     /// Gives `body` the chapters of one release, sorted by their entities, until it returns `false`.
     func walk(
         release: String, of kind: ProcessKind, after name: ChildID?, _ body: (ChapterBase) async throws -> Bool

@@ -70,26 +70,21 @@ extension HubRuntime {
 
     /// For a time at which the entity was stopped, it is the state before that stop.
     private func state(of child: ChildID, asOf time: UInt64) async throws -> PastState {
-        var found: PastState?
-        try await readingHistory { history in
-            try await history.walk(child, after: ChildID(ChapterID(child, start: time).entries)) { step in
-                if step.change.time > time { return true }
-                found = step.change.isStop ? step.before : step.after
-                return false
-            }
-            if found != nil { return }
-            // The entry of that state may be gone, and the next one still begin with it.
-            try await history.walk(child) { step in
-                guard step.change.time > time else { return false }
-                let since = step.previous?.time ?? .max
-                found = since <= time && step.change.before != 0 ? step.before : nil
-                return true
-            }
+        let (last, next) = try await readingHistory { try await $0.steps(of: child, around: time) }
+        var found = last.flatMap { $0.change.isStop ? $0.before : $0.after }
+        // The entry of that state may be gone, and the next one still begin with it.
+        if last == nil, let next, let previous = next.previous, previous.time <= time, previous.digest != 0 {
+            found = next.before
         }
         guard let found, time >= historyStart(of: child) else {
             throw StateJSON.fault("the history of \(child) has no state of that time")
         }
-        return found
+        guard let last, last.change.time / 1_000_000 < time / 1_000_000 else { return found }
+        let reader = pastStateReader(of: child.entityName?.kind)
+        let isInGap = if let next { next.followsGap } else { await reader?.endsInGap(after: last) == true }
+        guard isInGap else { return found }
+        throw StateJSON.fault(
+            "that time is in a gap of the history of \(child); the entry before the gap is \(last.change.time)")
     }
 
     // MARK: The sweep

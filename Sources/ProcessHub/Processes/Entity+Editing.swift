@@ -31,7 +31,10 @@ extension Entity {
         }
         let old = try StateJSON(encoding: state)
         let revision = revision(of: old)
-        guard edit.fits(old, withRevision: revision) else {
+        // A stopped entity may have the expected value by default.
+        let codec = actorSystem.calls.stateCodec
+        let isStopped = edit.expected != nil && (isBlank(codec) || isUnchanged(codec))
+        guard edit.fits(old, withRevision: revision), !isStopped else {
             let why = "the state of \(id.child) has changed since it was read: read it again, and repeat the edit"
             throw HubError(.stale, why, outcome: .notExecuted)
         }

@@ -235,7 +235,11 @@ struct HistoryTests {
             try await cluster.hub[ForgetfulHero.self, "ada"].ruin()
             try await cluster.deploy(setup())
             #expect(try await story(of: "ada", in: cluster.hub) == ["earn(_:) code - 101", "gap"])
+            let inGap = UInt64(try await cluster.hub.history(of: Hero.self, "ada").entries[0].id).map { $0 + 5_000_000 }
+            try await cluster.advance(by: .seconds(1))
+            await #expect(throws: HubError.self) { try await goBack("Hero:ada", to: inGap, in: cluster.hub) }
             try await cluster.hub[Hero.self, "ada"].earn(1)
+            await #expect(throws: HubError.self) { try await goBack("Hero:ada", to: inGap, in: cluster.hub) }
             #expect(try await story(of: "ada", in: cluster.hub) == ["earn(_:) code - 101", "gap, earn(_:) code - 1"])
             try await cluster.deploy(setup(MigratedHero.self))
             _ = try await cluster.hub[MigratedHero.self, "ada"].read()
@@ -280,6 +284,8 @@ struct HistoryTests {
             let late = StateEdit(changing: "gold", from: .literal("0"), to: .literal("100"))
             let error = await #expect(throws: HubError.self) { try await cluster.hub.edit("Hero:0", of: "Hero", late) }
             #expect(error?.code == .stale)
+            let ofStopped = StateEdit(changing: "gold", from: .literal("100"), to: .literal("5"))
+            await #expect(throws: HubError.self) { try await cluster.hub.edit("Hero:2", of: "Hero", ofStopped) }
         }
     }
 
