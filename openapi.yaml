@@ -699,47 +699,50 @@ paths:
       - {$ref: "#/components/parameters/id"}
       - {$ref: "#/components/parameters/idInQuery"}
       - {$ref: "#/components/parameters/hub"}
-      - {$ref: "#/components/parameters/changedBy"}
-      - {$ref: "#/components/parameters/changedProperty"}
-      - {$ref: "#/components/parameters/changesAfter"}
-      - {name: release, in: query, schema: {type: string}}
-      - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
     get:
       tags: [state]
       summary: The history of an entity, which may sleep or be stopped; needs the full token or the right `--edit KIND`
       operationId: changesOfEntity
+      parameters:
+        - {name: method, in: query, description: Only changes by this method, schema: {type: string}}
+        - {name: property, in: query, description: Only changes at this path, schema: {type: string}}
+        - {name: after, in: query, description: The `next` of the page before, schema: {type: string}}
+        - {name: release, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
       responses:
         "200": {$ref: "#/components/responses/Changes"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/changes:
     parameters:
-      - {name: kind, in: query, required: true, schema: {type: string, minLength: 1}}
-      - {name: release, in: query, required: true, schema: {type: string, minLength: 1}}
       - {$ref: "#/components/parameters/hub"}
-      - {$ref: "#/components/parameters/changedBy"}
-      - {$ref: "#/components/parameters/changedProperty"}
-      - {$ref: "#/components/parameters/changesAfter"}
-      - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
     get:
       tags: [state]
       summary: All that a release has changed in a kind, entity by entity; needs the same rights
       operationId: changesOfRelease
+      parameters:
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1}}
+        - {name: release, in: query, required: true, schema: {type: string, minLength: 1}}
+        - {name: method, in: query, description: Only changes by this method, schema: {type: string}}
+        - {name: property, in: query, description: Only changes at this path, schema: {type: string}}
+        - {name: after, in: query, description: The `next` of the page before, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
       responses:
         "200": {$ref: "#/components/responses/Changes"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/changes/revert:
     parameters:
-      - {name: kind, in: query, required: true, schema: {type: string, minLength: 1}}
-      - {name: release, in: query, required: true, schema: {type: string, minLength: 1}}
       - {$ref: "#/components/parameters/hub"}
-      - {$ref: "#/components/parameters/changedBy"}
-      - {$ref: "#/components/parameters/changedProperty"}
-      - {$ref: "#/components/parameters/changesAfter"}
-      - {name: preview, in: query, description: Whether to change nothing, schema: {type: boolean, default: false}}
     post:
       tags: [state]
       summary: Takes a property, or else whole states, back to the values before a release; needs the same rights
       operationId: revert
+      parameters:
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1}}
+        - {name: release, in: query, required: true, schema: {type: string, minLength: 1}}
+        - {name: method, in: query, description: Only changes by this method, schema: {type: string}}
+        - {name: property, in: query, description: Only changes at this path, schema: {type: string}}
+        - {name: after, in: query, description: The `next` of the page before, schema: {type: string}}
+        - {name: preview, in: query, description: Whether to change nothing, schema: {type: boolean, default: false}}
       responses:
         "200":
           description: One page of the entities. Repeat the request with `next` as `after`, until there is none
@@ -1247,9 +1250,6 @@ components:
   securitySchemes:
     token: {type: http, scheme: bearer}
   parameters:
-    changedBy: {name: method, in: query, description: Only changes by this method, schema: {type: string}}
-    changedProperty: {name: property, in: query, description: Only changes at this path, schema: {type: string}}
-    changesAfter: {name: after, in: query, description: The `next` of the page before, schema: {type: string}}
     id:
       name: id
       in: path

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Distributed
+internal import Floors
 internal import Foundation
 internal import Harness
 internal import ProcessHub
