@@ -10,7 +10,7 @@ package struct HistoryWriter: Sendable {
     private let release: String
     private let keptFor: Duration
     private var end = HistoryEnd()
-    /// The state at that end; `nil` if only the entity's code could make it.
+    /// The state at that end; `nil` if it has no encoding.
     private var state: PastState?
     /// Those since that end.
     private var calls: [PastCall] = []
@@ -48,7 +48,7 @@ package struct HistoryWriter: Sendable {
         state = taken
         calls = []
         last = nil
-        guard let taken else { return }
+        guard let taken, taken.journal == nil else { return }
         let differs = taken.digest != end.digest
         if differs { end.room = 0 }
         guard let stored, end.digest != 0, stored.version != taken.version || (differs && end.release != release) else {

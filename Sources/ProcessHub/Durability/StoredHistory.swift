@@ -7,6 +7,7 @@ internal import HubWire
 /// Reads and deletes the records that `HistoryForm.swift` describes.
 struct StoredHistory: Sendable {
     let storage: HubStorage
+    let applyJournal: @Sendable (HandedState, ChildID) async -> PastState?
 
     private var hub: HubID { StoredForm.histories(of: storage.hub) }
 
@@ -45,7 +46,11 @@ struct StoredHistory: Sendable {
             base = try await storage.reader.read([key(name)]).first.map { try value(of: $0) }
         }
         let own = changes.prefix { $0.chapter == newest.chapter }
-        return PastStep.replay(own.reversed(), of: child, from: base, after: changes.dropFirst(own.count).first)
+        var steps = PastStep.replay(own.reversed(), of: child, from: base, after: changes.dropFirst(own.count).first)
+        for index in steps.indices {
+            if let journal = steps[index].before?.journal { steps[index].before = await applyJournal(journal, child) }
+        }
+        return steps
     }
 
     /// Gives `body` an entity's entries, newest first, until it returns `false`.

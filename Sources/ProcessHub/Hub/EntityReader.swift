@@ -64,14 +64,27 @@ struct EntityReader<E: Entity>: Sendable {
 
     /// Decodes a state of an entity's history; `nil` if the running release cannot.
     func state(_ past: PastState, of id: ChildID) async -> GrownValue<E.State>? {
-        let ban = runtime.calls.bans.ban(of: ProcessID(hub: runtime.id, child: id), plan.kind)
-        if ban?.last.site == .querying { return nil }
-        let code = ProcessCode(.querying, of: id, plan.kind, owner: runtime.handler.owner, on: runtime.instances)
-        return try? await code.run {
+        await unlessTrapped(id) {
             let releases = runtime.environment.releases
             return try E.grow(
                 (past.version, past.bytes), to: await fresh(id), after: releases, with: runtime.calls.stateCodec)
         }
+    }
+
+    func apply(_ journal: HandedState, of id: ChildID) async -> PastState? {
+        await unlessTrapped(id) {
+            let actor = try await unattached(id)
+            try await plan.handover?.give(journal, actor, runtime.calls.stateCodec)
+            return await (actor as? E)?.whenLocal { $0.pastState } ?? nil
+        }
+    }
+
+    /// Runs the entity's code for a reader; `nil` if it throws, or has trapped there before.
+    private func unlessTrapped<Value>(_ id: ChildID, _ body: () async throws -> Value?) async -> Value? {
+        let ban = runtime.calls.bans.ban(of: ProcessID(hub: runtime.id, child: id), plan.kind)
+        if ban?.last.site == .querying { return nil }
+        let code = ProcessCode(.querying, of: id, plan.kind, owner: runtime.handler.owner, on: runtime.instances)
+        return try? await code.run { try await body() }
     }
 
     /// The initializer runs once for all queries of a hub on a node.

@@ -42,7 +42,10 @@ extension HubRuntime {
 
     /// `nil` if the store cannot have any.
     var storedHistory: StoredHistory? {
-        storage.flatMap { $0.store is any Committing ? StoredHistory(storage: $0) : nil }
+        guard let storage, storage.store is any Committing else { return nil }
+        return StoredHistory(storage: storage) { journal, child in
+            await self.pastStateReader(of: child.entityName?.kind)?.apply(journal, of: child)
+        }
     }
 
     /// Turns the faults of the store into a ``HubError``.

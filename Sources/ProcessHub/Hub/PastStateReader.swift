@@ -7,6 +7,8 @@ internal import HubWire
 protocol PastStateReader: Sendable {
     /// - Returns: `isExact` is `false` if decoding has migrated the state, or added or left out a property.
     func json(of past: PastState, of id: ChildID) async -> (value: StateJSON, isExact: Bool)?
+    /// The state that a journal leads to; `nil` if the running release cannot apply it.
+    func apply(_ journal: HandedState, of id: ChildID) async -> PastState?
     /// Whether the stored state is another than that of the entity's newest entry, and no later entry leads to it.
     func endsInGap(after newest: PastStep) async -> Bool
 }

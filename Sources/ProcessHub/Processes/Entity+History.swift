@@ -8,7 +8,7 @@ internal import Synchronization
 // Tells an entity's ``HistoryWriter`` of its states and calls.
 extension Entity {
     /// `nil` if the state has no encoding.
-    private var pastState: PastState? {
+    var pastState: PastState? {
         let unknown = id.info?.entity?.state.withLock { $0.unknown } ?? []
         return actorSystem.calls.stateCodec.ordered(state, keeping: unknown).map {
             PastState(version: UInt64(Self.stateVersion), bytes: $0)

@@ -43,7 +43,7 @@ extension Instance {
         if let stateOnly {
             guard let contents = try? RecordContents(last) else { return last }
             var writer = HistoryWriter(of: child, release: host.release, keptFor: keptFor, fresh: nil)
-            writer.adopt(last.history, taken: contents.pastState, stored: nil, exists: contents.hasChanged)
+            writer.adopt(last.history, taken: PastState(unapplied: contents), stored: nil, exists: contents.hasChanged)
             writer.stopped(by: CallOrigin(), at: wall)
             stopped.history = writer.tail
             stateOnly.state?.history = writer.tail

@@ -64,11 +64,20 @@ struct HistoryTests {
         func apply(_ change: String) { state.append(change) }
     }
 
+    distributed actor Diary: Entity, Journaled {
+        static var history: Duration? { .seconds(8_000) }
+        var state: [String] = []
+
+        distributed func read() -> [String] { state }
+        distributed func add(_ line: String) throws { try record(line) }
+        func apply(_ change: String) { state.append(change) }
+    }
+
     private let store = MemoryStore()
 
     private func setup(_ hero: any HubProcess.Type = Hero.self) -> @Sendable (inout HubConfiguration) -> Void {
         { [store] in
-            $0.processes = [hero, Saga.self]
+            $0.processes = [hero, Saga.self, Diary.self]
             $0.store = store
             $0.allowsTransactions = true
         }
@@ -224,6 +233,31 @@ struct HistoryTests {
             try await cluster.advance(by: .seconds(3_000))
             let last = try await hub.history(of: Saga.self, "s").entries.first
             #expect(last?.calls.map(\.name) == ["expiry"] && last?.before == ["once"])
+        }
+    }
+
+    @Test(
+        "a journal that is stopped in its sleep can be brought back, however old its entries are",
+        arguments: [600, 7_000, 20_000], [nil, "42"])
+    func sleepingJournal(seconds: Int, release: String?) async throws {
+        try await run { cluster in
+            for line in ["a", "b", "c"] { try await cluster.hub[Diary.self, "d"].add(line) }
+            try await cluster.advance(by: .seconds(seconds))
+            try await cluster.hub(on: "a").runtime.sweepHistories()
+            if let release {
+                try await cluster.addNode(traits: NodeTraits(labels: ["version": release]))
+                try await cluster.leave("a")
+            }
+            let hub = cluster.hub
+            try await hub.stop("Diary:d")
+            let stop = try #require(try await hub.history(of: Diary.self, release: release ?? "").entries.first)
+            #expect(stop.calls.map(\.method) == ["(stop)"] && stop.before == ["a", "b", "c"] && !stop.followsGap)
+
+            try await cluster.advance(by: .seconds(7_000))
+            var edit = StateEdit()
+            edit.goBack(to: try #require(UInt64(stop.id)))
+            _ = try await hub.edit("Diary:d", of: Diary.kind, edit)
+            #expect(try await hub[Diary.self, "d"].read() == ["a", "b", "c"])
         }
     }
 
