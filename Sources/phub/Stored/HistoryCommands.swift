@@ -75,7 +75,8 @@ struct HistoryCommand: AsyncParsableCommand {
         all.next = page.next
         if changes.admin.json { return try changes.printJSON(all) }
         if count == 0 {
-            print("no changes")
+            let isFiltered = changes.method != nil || changes.property != nil
+            print(isFiltered ? "no changes match; the names of methods and properties must be exact" : "no changes")
         } else if id == nil {
             print("changes: \(count), entities: \(entities.count)")
         }
