@@ -3,6 +3,7 @@
 internal import Distributed
 internal import Foundation
 public import HubCore
+internal import HubWire
 internal import Synchronization
 
 /// Work outside the cluster, such as a payment or a mail, that a process has done after its call is saved.
@@ -147,8 +148,10 @@ extension HubProcess {
             throw HubError(.processStopped, "\(id): no hub runs this actor", outcome: .notExecuted)
         }
         try keeper.checkRuns(Work.self, named: name)
+        let answerer = then == nil ? nil : actorSystem.calls.kinds.origin(.activity, named: Work.name)
+        let values = CallValues.bytes + CallTrace(answerOrigin: answerer).bytes
         let call: KeptCall
-        do { call = KeptCall(name, try actorSystem.calls.codec.encode([activity]), values: CallValues.bytes) } catch {
+        do { call = KeptCall(name, try actorSystem.calls.codec.encode([activity]), values: values) } catch {
             throw HubError(
                 .unencodableArguments, "the activity \(name) cannot be encoded: \(error)", outcome: .notExecuted)
         }

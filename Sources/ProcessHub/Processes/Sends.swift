@@ -59,8 +59,11 @@ extension HubProcess {
         try id.child.validate()
         try checkMaySend("send")
         let start = actorSystem.calls.kinds.origin(of: id, try actorSystem.calls.kinds.register(Other.self).kind)
+        let answerer = then == nil ? nil : actorSystem.calls.kinds.origin(.sender, named: id.child.rawValue)
         try await keep(call, to: receiver) { kept, kind, agenda throws(HubError) in
             try Self.checkNotStopped(self.id, agenda)
+            var kept = kept
+            kept.values += CallTrace(answerOrigin: answerer).bytes
             try agenda.send(
                 kept, to: Receiver(id.child, of: id.hub, kind: kind), start: start, then: then, deadline: deadline)
         }

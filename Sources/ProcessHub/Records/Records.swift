@@ -299,9 +299,10 @@ extension Records {
     {
         let call = OnceCall(
             "\(timer.name)@\(timer.due)", in: instance.info, missedTicks: missedTicks)
+        let origin = CallTrace(bytes: timer.call.values).answerOrigin ?? calls.kinds.origin(.timer, named: timer.name)
         do {
             try await OnceCall.$current.withValue(call) {
-                try await timer.call.withValues(by: calls.kinds.origin(.timer, named: timer.name)) {
+                try await timer.call.withValues(by: origin) {
                     try await calls.server.invoke(method, on: instance, bytes: timer.call.arguments)
                 }
             }

@@ -29,14 +29,19 @@ struct CallTrace: Sendable {
         return CallTrace(bytes: writer.bytes)
     }
 
-    /// The extracted context for the call's turn.
-    var context: ServiceContext? {
-        if bytes.isEmpty { return nil }
+    private var headers: [String: String] {
         var headers: [String: String] = [:]
         bytes.withUnsafeBytes { memory in
             var reader = ByteReader(memory)
             while let name = try? reader.text(), let value = try? reader.text() { headers[name] = value }
         }
+        return headers
+    }
+
+    /// The extracted context for the call's turn.
+    var context: ServiceContext? {
+        if bytes.isEmpty { return nil }
+        let headers = headers
         var context = ServiceContext.topLevel
         InstrumentationSystem.instrument.extract(headers, into: &context, using: Headers())
         context[CallOrigin.Key.self] = headers[CallOrigin.header].flatMap(CallOrigin.init(text:))
@@ -68,6 +73,19 @@ extension CallTrace {
             writer.prefixed([Self.valueMark] + name.utf8)
             writer.text(value)
         }
+        bytes = writer.bytes
+    }
+
+    private static let answerHeader = CallOrigin.header + " answer"
+
+    /// The origin of an answer method. That runs as a timer, which inherits the values of its send or activity.
+    var answerOrigin: CallOrigin? { headers[Self.answerHeader].flatMap(CallOrigin.init(text:)) }
+
+    init(answerOrigin: CallOrigin?) {
+        guard let answerOrigin else { return }
+        var writer = ByteWriter()
+        writer.text(Self.answerHeader)
+        writer.text(answerOrigin.text)
         bytes = writer.bytes
     }
 }

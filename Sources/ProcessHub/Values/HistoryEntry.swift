@@ -56,7 +56,7 @@ public struct HistoryCall: Hashable, Codable, Sendable {
         public static let `operator` = Origin(rawValue: "operator")
         /// A timer.
         public static let timer = Origin(rawValue: "timer")
-        /// A process that has made a send.
+        /// A process that has made a send, or answers one.
         public static let sender = Origin(rawValue: "sender")
         /// An activity.
         public static let activity = Origin(rawValue: "activity")

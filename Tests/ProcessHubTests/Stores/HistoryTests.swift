@@ -16,6 +16,10 @@ struct HistoryTests {
         var items: Set<String> = []
     }
 
+    struct Quest: Activity {
+        func run(_ context: ActivityContext) -> Int { 7 }
+    }
+
     distributed actor Hero: Entity {
         struct Poor: Error {}
         static var kind: ProcessKind { "Hero" }
@@ -30,6 +34,22 @@ struct HistoryTests {
         distributed func earn(_ gold: Int) throws {
             state.gold += gold
             if state.gold < 0 { throw Poor() }
+        }
+
+        distributed func setOut() async throws { _ = try await perform(Quest()) { try await $0.receive($1) } }
+
+        distributed func beg(_ other: Hero) async throws {
+            try await send(to: other, { try await $0.give() }, then: { try await $0.receive($1) })
+        }
+
+        distributed func give() -> Int {
+            state.gold -= 3
+            return 3
+        }
+
+        distributed func receive(_ answer: SendAnswer<Int>) async throws {
+            if case .value(let gold) = answer { state.gold += gold }
+            try await schedule("tax", after: .seconds(5)) { try await $0.earn(-1) }
         }
 
         distributed func promise(_ other: Hero) async throws {
@@ -79,6 +99,7 @@ struct HistoryTests {
         { [store] in
             $0.processes = [hero, Saga.self, Diary.self]
             $0.store = store
+            $0.activities = [Quest.self]
             $0.allowsTransactions = true
         }
     }
@@ -136,6 +157,23 @@ struct HistoryTests {
                 try await story(of: "bob", in: hub) == ["earn(_:) sender Hero:ada 101", "earn(_:) transaction - 111"])
             let id = try #require(try await hub.history(of: Hero.self, "ada").entries[0].calls[0].transaction)
             #expect(try await hub.history(of: Hero.self, "bob").entries[0].calls[0].transaction == id)
+        }
+    }
+
+    @Test("an answer method names the activity or the process that answers")
+    func answers() async throws {
+        try await run(nodes: 2) { cluster in
+            let hub = cluster.hub
+            try await hub[Hero.self, "ada"].setOut()
+            try await cluster.advance(by: .seconds(10))
+            try await hub[Hero.self, "ada"].beg(hub[Hero.self, "bob"])
+            try await cluster.advance(by: .seconds(10))
+            #expect(
+                try await story(of: "ada", in: hub) == [
+                    "receive(_:) activity \(Quest.name) 107", "earn(_:) timer tax 106",
+                    "receive(_:) sender Hero:bob 109", "earn(_:) timer tax 108",
+                ])
+            #expect(try await story(of: "bob", in: hub) == ["give() sender Hero:ada 97"])
         }
     }
 
