@@ -4,15 +4,32 @@ internal import HubCore
 internal import HubStores
 
 enum WriteBatches {
-    /// Splits records, in their order, into those of one statement each. A statement cannot write a row twice, and a
-    /// fence would refuse the last state of its predecessor on this node.
+    /// Splits records, in their order, into those of one statement each. A statement cannot write a row twice.
+    ///
+    /// A fence would refuse the last state of its predecessor on this node, so it needs a later statement. All such
+    /// fences wait for the last of them, because each statement takes a round trip.
     static func of(_ records: [StoredRecord], bytes limit: Int = PostgresLimits.statementBytes)
         -> [ArraySlice<StoredRecord>]
     {
-        let saved = Set(records.lazy.filter { $0.key.part == .state }.map(\.key.child))
-        return split(records, bytes: limit, before: { $0.key.part == .hub && saved.contains($0.key.child) }) {
-            CollectionOfOne($0)
+        let fences = fencesOverStates(in: records)
+        var ordered = records
+        if let end = fences.ranges.last?.upperBound { ordered.moveSubranges(fences, to: end) }
+        let first = fences.ranges.first.map { records[$0.lowerBound].key }
+        return split(ordered, bytes: limit, before: { $0.key == first }) { CollectionOfOne($0) }
+    }
+
+    /// The places of the fences that follow a state of an earlier epoch.
+    private static func fencesOverStates(in records: [StoredRecord]) -> RangeSet<Int> {
+        var epochs: [ChildID: ArraySlice<UInt8>] = [:]
+        var places = RangeSet<Int>()
+        for (place, record) in records.enumerated() {
+            let child = record.key.child
+            if record.key.part == .state { epochs[child] = record.version.prefix(16) }
+            if record.key.part == .hub, epochs[child]?.lexicographicallyPrecedes(record.version) == true {
+                places.insert(contentsOf: place..<place + 1)
+            }
         }
+        return places
     }
 
     /// The same for groups, which stay whole.
