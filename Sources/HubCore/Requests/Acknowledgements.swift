@@ -88,9 +88,14 @@ extension Acknowledgements {
         _ slot: Slot, _ stamp: Stamp, _ position: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
         _ hosted: borrowing HostedChildren, _ hub: inout HubContext
     ) {
-        // If the child was started again, the stop counts as complete.
-        var isRunning = hub.registry.desired(of: slot) == .running
-        if !isRunning {
+        if hub.registry.desired(of: slot) == .running {
+            // If the child was started again, the stop counts as complete. But an instance that was starting already
+            // may have found the stop in the store, and only keeps the child listed until it has finished that.
+            let mayFinishStop = hub.registry.copies(of: slot).contains {
+                $0.node != hub.node && $0.copy.status == .starting && $0.copy.epoch.stamp < stamp && hub.isMember($0)
+            }
+            if mayFinishStop { return waitForHosts(slot) }
+        } else {
             var isShown = false
             var walk = hub.registry.walk(slot)
             let isLetGo = hosted.place(of: slot).flatMap { hosted[$0]?.isLetGo } ?? false
@@ -100,8 +105,7 @@ extension Acknowledgements {
             let isUnknown = hosts.contains { host in
                 host != hub.node && hub.view?.contains(host) == true && !hub.registry.holds(host, LogPosition(position))
             }
-            isRunning = isShown || isUnknown
-            if isRunning { return waitForHosts(slot) }
+            if isShown || isUnknown { return waitForHosts(slot) }
         }
         hub.decided.unwatch(slot, place)
         awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, LogPosition(position), slot, place, &hub)

@@ -337,7 +337,7 @@ extension HostedHub {
         if batch.count > 1 { world.coverage.reach(.record(.commitBatch)) }
         var (time, succeeds) = storeTime(within: copying.transactionPatience * 2)
         let unanswered = Errand.resumes { _ = $0.commit(batch) }
-        switch world.now < world.liveness?.faultsEnd ?? 0 && succeeds ? storeChance.below(10) : .max {
+        switch world.liveness?.excusesSlowCommit(at: world.now) == true && succeeds ? storeChance.below(10) : .max {
         case 0:
             succeeds = false
             later(unanswered, after: storeChance.within(0...(.milliseconds(storeChance.pick([2, 100, 3_000])))))

@@ -82,6 +82,9 @@ struct LivenessBook {
 
     func excusesSlowStore(at now: Time) -> Bool { now < faultsEnd && now >= ownOutageEnd }
 
+    /// Such a commit holds its entities for seconds, which must be over before calls have to be quick again.
+    func excusesSlowCommit(at now: Time) -> Bool { now < faultsEnd && now + .seconds(5) < calmFrom }
+
     private mutating func extend(to end: Time) {
         faultsEnd = max(faultsEnd, min(end, .seconds(86_400)))
         calmFrom = max(calmFrom, faultsEnd + Self.recovery)
