@@ -16,6 +16,7 @@ extension HubMachine {
 
     /// Every member finds the same children, but only a child's host acts.
     mutating func findUndeclared() {
+        if let end = searches.endOfWait(&hub) { return hub.due.add(.undeclared, at: end) }
         let found = declarations.take(after: hub.settings.undeclared.time, others: otherIncarnations, at: hub.now)
         for child in found {
             guard let slot = hub.registry.slot(of: child), hub.registry.desired(of: slot) == .running,

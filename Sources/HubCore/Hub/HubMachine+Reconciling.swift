@@ -81,7 +81,9 @@ extension HubMachine {
         case .arrived: hosting.arrived(slot, &hub)
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
         case .count: hosting.count(slot, &hub)
-        case .stopDesiring: if searches.mayAbandon(&hub) { hub.giveUp(slot, .abandoned, or: .abandoned) }
+        case .stopDesiring:
+            if let end = searches.endOfWait(&hub) { hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
+            if searches.mayAbandon(&hub) { hub.giveUp(slot, .abandoned, or: .abandoned) }
         }
     }
 

@@ -31,9 +31,9 @@ struct Searches: Equatable, Sendable {
     private var ended: [Search] = []
     /// Since when former members have been silent. Without a quorum strategy they may be starting children.
     private var silent: [NodeName: Instant] = [:]
-    /// The members that had outnumbered this node together with one that is back. They probably follow it.
+    /// The former members that may be about to return, with their children.
     private var awaited: Set<NodeName> = []
-    private var awaitedUntil = Instant.zero
+    private var awaitedUntil = Instant(nanoseconds: .min)
 
     var hasWork: Bool { unasked.count > 0 || !ended.isEmpty }
 
@@ -141,12 +141,18 @@ struct Searches: Equatable, Sendable {
     }
 
     mutating func see(_ view: MemberView, after old: MemberView?, _ hub: inout HubContext) {
-        guard hub.settings.partition is Divergence else { return }
-        if hub.settings.sharesStore, silent.count > hub.otherMembers, silent.keys.contains(where: view.contains) {
-            (awaited, awaitedUntil) = (Set(silent.keys), hub.now.advanced(by: hub.settings.reunion))
-            hub.due.add(.confirmation, at: awaitedUntil)
+        // When a partition heals, living members are declared dead, and are back at once as new incarnations.
+        let lost = (old?.members ?? []).filter {
+            view[$0.name]?.incarnation != $0.incarnation && view.departure(of: $0.name, $0.incarnation) != .left
         }
-        awaited = awaited.filter { !view.contains($0) }
+        let comeback = Limits.comeback * max(1, hub.settings.distance)
+        if !lost.isEmpty { expect(lost.map(\.name), within: comeback, &hub) }
+        defer { awaited = awaited.filter { !view.contains($0) } }
+        guard hub.settings.partition is Divergence, view.members.map(\.name) != old?.members.map(\.name) else { return }
+        // Any change of members may be the first sign that those who outnumber this node are back.
+        if hub.settings.sharesStore, silent.count > hub.otherMembers {
+            expect(Array(silent.keys), within: max(comeback, hub.settings.reunion), &hub)
+        }
         let oldest = hub.now.advanced(by: .zero - hub.settings.reunion)
         silent = silent.filter { !view.contains($0.key) && $0.value > oldest }
         for member in old?.members ?? [] where !view.contains(member.name) {
@@ -154,10 +160,20 @@ struct Searches: Equatable, Sendable {
         }
     }
 
+    private mutating func expect(_ members: [NodeName], within time: Duration, _ hub: inout HubContext) {
+        if awaitedUntil <= hub.now { awaited = [] }
+        awaited.formUnion(members)
+        awaitedUntil = max(awaitedUntil, hub.now.advanced(by: time))
+    }
+
+    /// Until when no child is given up, because its host may be about to report it.
+    func endOfWait(_ hub: inout HubContext) -> Instant? {
+        hub.now < awaitedUntil && !(awaited.isEmpty && hub.registry.hasExchangedWithAll) ? awaitedUntil : nil
+    }
+
     /// Whether the node may give a child up. If the silent members are no fewer, they may still be saving its state.
     func mayAbandon(_ hub: inout HubContext) -> Bool {
-        guard hub.settings.sharesStore else { return true }
-        return silent.count <= hub.otherMembers && (awaited.isEmpty || awaitedUntil <= hub.now)
+        endOfWait(&hub) == nil && (!hub.settings.sharesStore || silent.count <= hub.otherMembers)
     }
 
     mutating func forgetSilent() { (silent, awaited) = ([:], []) }

@@ -318,6 +318,8 @@ package enum Limits {
     package static let setupCheck: Duration = .seconds(60)
     /// How long processes wait for the previous members after a full restart.
     package static let reunion: Duration = .seconds(30)
+    /// How long a temporary process is kept for a member that was declared dead.
+    package static let comeback: Duration = .seconds(2)
     /// Claims per request to an authority, and concurrent requests.
     package static let claimsAtOnce = 100
     package static let authorityRequests = 8

@@ -140,8 +140,8 @@ struct HubPartitionTests {
 
     @Test(
         "a node that was outnumbered waits for the rest of the other side before it gives a temporary process up",
-        arguments: [false, true])
-    func temporary(isHostLost: Bool) {
+        arguments: [false, true], [false, true])
+    func temporary(isHostLost: Bool, renewsFirst: Bool) {
         var settings = HubSettings()
         settings.sharesStore = true
         let cluster = HubClusterTests().cluster(3, settings)
@@ -150,6 +150,11 @@ struct HubPartitionTests {
         let (hosted, others) = (cluster["c"].running, cluster["b"].running)
         split(cluster, [["a"], ["b", "c"]])
         cluster.run(Limits.reunion * 2)
+        if renewsFirst {
+            cluster.renew("a")
+            cluster.view(of: ["a"])
+            cluster.run(Limits.reunion * 2)
+        }
         cluster.heal()
         cluster.cut("a", "c")
         cluster.view(of: ["a", "b"], for: ["a"])
@@ -166,6 +171,25 @@ struct HubPartitionTests {
         cluster.run(.seconds(20))
         #expect(isHostLost ? cluster.areGone(hosted) : cluster.runsOnceEverywhere(hosted))
         #expect(cluster.runsOnceEverywhere(others))
+    }
+
+    @Test(
+        "temporary processes outlast the moment in which their living host is declared dead",
+        arguments: [Departure.Way.silent, .ended], [false, true])
+    func temporaryOfRenewedHost(way: Departure.Way, sharesStore: Bool) {
+        var settings = HubSettings()
+        settings.sharesStore = sharesStore
+        let cluster = HubClusterTests().cluster(3, settings)
+        cluster.start(ids.map { Child(id: $0, kind: "ok", restart: .temporary) }, on: "a")
+        cluster.run(.seconds(3))
+        #expect(!cluster["c"].running.isEmpty)
+        cluster.departures.append(Departure("c", cluster["c"].incarnation, way))
+        cluster.view(of: ["a", "b"])
+        cluster.run(.milliseconds(1_500))
+        cluster.renew("c")
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(20))
+        #expect(cluster.runsOnceEverywhere(ids))
     }
 
     private func search(_ child: ChildID?, on name: NodeName, in cluster: HubCluster) -> SearchResult? {
