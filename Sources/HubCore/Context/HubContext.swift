@@ -30,6 +30,7 @@ struct HubContext: Equatable, Sendable {
     var awaitsVerdict = false
     var drain: Drain?
     var formerMembers = FormerMembers()
+    var lostMembers = LostMembers()
     /// Activations older than this belong to an incarnation that was declared dead.
     var runBegan = Stamp.zero
     /// When failover stops waiting for members that have not reported their copies.

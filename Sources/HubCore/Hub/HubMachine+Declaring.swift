@@ -16,14 +16,14 @@ extension HubMachine {
 
     /// Every member finds the same children, but only a child's host acts.
     mutating func findUndeclared() {
-        if let end = searches.endOfWait(&hub) { return hub.due.add(.undeclared, at: end) }
+        if hub.settings.undeclared.stops, let end = hub.endOfWaitForLost { return hub.due.add(.undeclared, at: end) }
         let found = declarations.take(after: hub.settings.undeclared.time, others: otherIncarnations, at: hub.now)
         for child in found {
             guard let slot = hub.registry.slot(of: child), hub.registry.desired(of: slot) == .running,
                 let place = hosting.children.place(of: slot), hosting.phase(place) != .given
             else { continue }
             hub.step.tell(.undeclared(child))
-            if hub.settings.undeclared.stops, searches.mayAbandon(&hub) {
+            if hub.settings.undeclared.stops, hub.mayAbandon {
                 hub.giveUp(slot, .abandoned, or: .abandoned)
             }
         }

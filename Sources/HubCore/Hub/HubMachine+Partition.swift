@@ -36,8 +36,8 @@ extension HubMachine {
     /// Treats the current members as the whole cluster, at an operator's request.
     mutating func resetClusterSize() {
         guard let view = hub.view else { return }
-        if !searches.mayAbandon(&hub) { beginSweep() }
-        searches.forgetSilent()
+        if !hub.mayAbandon { beginSweep() }
+        hub.lostMembers.forget()
         hub.quorum.resetSize(under: hub.registry.mint(at: hub.now), in: view, hub.settings.partition, at: hub.now)
         tellQuorum()
         for member in view.members where member.name != hub.node { hub.tellCluster(to: member.name) }

@@ -82,8 +82,8 @@ extension HubMachine {
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
         case .count: hosting.count(slot, &hub)
         case .stopDesiring:
-            if let end = searches.endOfWait(&hub) { hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
-            if searches.mayAbandon(&hub) { hub.giveUp(slot, .abandoned, or: .abandoned) }
+            if let end = hub.endOfWaitForLost { hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
+            if hub.mayAbandon { hub.giveUp(slot, .abandoned, or: .abandoned) }
         }
     }
 

@@ -29,7 +29,7 @@ extension HubMachine {
             if hasFlapping { delayFailovers(by: Limits.settleTime * 2) }
         }
         watchQuorum(in: view)
-        searches.see(view, after: old, &hub)
+        hub.lostMembers.see(view, after: old, hub.settings, at: hub.now)
         awaitFormerMembers(in: view)
         endEmptying(after: old)
         for member in view.members

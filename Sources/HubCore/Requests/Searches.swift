@@ -29,11 +29,6 @@ struct Searches: Equatable, Sendable {
     private var unasked = PiecedQueue<Search>()
     private var rounds: [UInt64: Round] = [:]
     private var ended: [Search] = []
-    /// Since when former members have been silent. Without a quorum strategy they may be starting children.
-    private var silent: [NodeName: Instant] = [:]
-    /// The former members that may be about to return, with their children.
-    private var awaited: Set<NodeName> = []
-    private var awaitedUntil = Instant(nanoseconds: .min)
 
     var hasWork: Bool { unasked.count > 0 || !ended.isEmpty }
 
@@ -132,51 +127,13 @@ struct Searches: Equatable, Sendable {
         guard hub.registry.isReady else { return .joining }
         if hub.registry.isViewPartial { return .partial }
         // A node that has lost its lease does not wait for the silent members: they go on without it.
-        let (now, patience) = (hub.now, hub.isAuthorityLost || countsAllSilent ? nil : hub.settings.reunion)
+        let patience = hub.isAuthorityLost || countsAllSilent ? nil : hub.settings.reunion
         let members = hub.otherMembers + 1
-        let size = members + silent.values.count { since in patience.map { since.duration(to: now) < $0 } ?? true }
+        let size = members + hub.lostMembers.countSilent(within: patience, at: hub.now)
         if members * 2 <= size { return .silent }
         let unheard = hub.registry.otherMembers.count { !round.answered.contains($0) }
         return (members - unheard) * 2 > size ? nil : .noMajority
     }
-
-    mutating func see(_ view: MemberView, after old: MemberView?, _ hub: inout HubContext) {
-        // When a partition heals, living members are declared dead, and are back at once as new incarnations.
-        let lost = (old?.members ?? []).filter {
-            view[$0.name]?.incarnation != $0.incarnation && view.departure(of: $0.name, $0.incarnation) != .left
-        }
-        let comeback = Limits.comeback * max(1, hub.settings.distance)
-        if !lost.isEmpty { expect(lost.map(\.name), within: comeback, &hub) }
-        defer { awaited = awaited.filter { !view.contains($0) } }
-        guard hub.settings.partition is Divergence, view.members.map(\.name) != old?.members.map(\.name) else { return }
-        // Any change of members may be the first sign that those who outnumber this node are back.
-        if hub.settings.sharesStore, silent.count > hub.otherMembers {
-            expect(Array(silent.keys), within: max(comeback, hub.settings.reunion), &hub)
-        }
-        let oldest = hub.now.advanced(by: .zero - hub.settings.reunion)
-        silent = silent.filter { !view.contains($0.key) && $0.value > oldest }
-        for member in old?.members ?? [] where !view.contains(member.name) {
-            if view.departure(of: member.name, member.incarnation) == .silent { silent[member.name] = hub.now }
-        }
-    }
-
-    private mutating func expect(_ members: [NodeName], within time: Duration, _ hub: inout HubContext) {
-        if awaitedUntil <= hub.now { awaited = [] }
-        awaited.formUnion(members)
-        awaitedUntil = max(awaitedUntil, hub.now.advanced(by: time))
-    }
-
-    /// Until when no child is given up, because its host may be about to report it.
-    func endOfWait(_ hub: inout HubContext) -> Instant? {
-        hub.now < awaitedUntil && !(awaited.isEmpty && hub.registry.hasExchangedWithAll) ? awaitedUntil : nil
-    }
-
-    /// Whether the node may give a child up. If the silent members are no fewer, they may still be saving its state.
-    func mayAbandon(_ hub: inout HubContext) -> Bool {
-        endOfWait(&hub) == nil && (!hub.settings.sharesStore || silent.count <= hub.otherMembers)
-    }
-
-    mutating func forgetSilent() { (silent, awaited) = ([:], []) }
 }
 
 extension HubContext {
