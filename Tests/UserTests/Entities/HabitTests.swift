@@ -167,23 +167,32 @@ struct HabitTests {
     @Test("calls that have waited until they cannot finish are refused", arguments: [false, true])
     func burst(isLocal: Bool) async throws {
         try await run([Slow.self]) { cluster in
-            _ = try await cluster.hub[Slow.self, "a"].count()
-            let slow = try (isLocal ? cluster.hub(on: cluster.host(of: "Slow:a")) : cluster.hub)[Slow.self, "a"]
-            let errors = await withTaskGroup(of: HubError?.self, returning: [HubError].self) { group in
-                for _ in 0..<12 {
-                    group.addTask {
-                        do { try await withCallDeadline(.seconds(2)) { try await slow.work() } } catch {
-                            return error as? HubError
-                        }
-                        return nil
-                    }
-                }
-                return await group.reduce(into: []) { if let error = $1 { $0.append(error) } }
+            // If the machine stalls, the refusals come after the deadline, and their callers rightly do not know the
+            // outcome. Without refusals, every round has such a call.
+            for key in (1...10).map(String.init) {
+                _ = try await cluster.hub[Slow.self, key].count()
+                let hub = try isLocal ? cluster.hub(on: cluster.host(of: ChildID("Slow:\(key)"))) : cluster.hub
+                let errors = await errors(ofTwelveCallsTo: hub[Slow.self, key])
+                let unknown = errors.count { $0.outcome == .unknown }
+                #expect(errors.count >= 6)
+                #expect(try await (0...unknown).contains(hub[Slow.self, key].count() - (12 - errors.count)))
+                if unknown == 0 { return }
             }
-            // A machine that stalls can still make the last turn late.
-            let unknown = errors.count { $0.outcome == .unknown }
-            #expect(errors.count >= 6 && unknown <= 1)
-            #expect(try await (0...unknown).contains(slow.count() - (12 - errors.count)))
+            Issue.record("every round had a call with an unknown outcome")
+        }
+    }
+
+    private func errors(ofTwelveCallsTo slow: Slow) async -> [HubError] {
+        await withTaskGroup(of: HubError?.self) { group in
+            for _ in 0..<12 {
+                group.addTask {
+                    do { try await withCallDeadline(.seconds(2)) { try await slow.work() } } catch {
+                        return error as? HubError
+                    }
+                    return nil
+                }
+            }
+            return await group.reduce(into: []) { if let error = $1 { $0.append(error) } }
         }
     }
 }
