@@ -33,5 +33,13 @@ struct Format6Tests {
         #expect(first.first?.isStop == true && first.first?.before == ["salt": 1])
         try await hub.erase(KeptShelf.self, "gone")
         #expect(try await hub.history(of: KeptShelf.self, release: "first").entries.map(\.key) == ["top", "top"])
+        try await checkDiary(in: hub)
+    }
+
+    private func checkDiary(in hub: Hub) async throws {
+        let entries = try await hub.history(of: KeptDiary.self, "ada").entries
+        #expect(entries.first { $0.after == ["Monday", "rain"] }?.calls.map(\.origin) == [.activity])
+        let stop = try #require(try await hub.history(of: KeptDiary.self, release: "first").entries.first)
+        #expect(stop.isStop && stop.before == ["Monday", "rain", "Tuesday"] && !stop.followsGap)
     }
 }

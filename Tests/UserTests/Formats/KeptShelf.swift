@@ -14,3 +14,22 @@ distributed actor KeptShelf: Entity {
     distributed func addTenant() { add(CallValues.current["tenant"] ?? "nobody") }
     distributed func remind() async throws { try await schedule("t", after: .seconds(5)) { try await $0.addTenant() } }
 }
+
+/// Is stopped in its sleep by another release, so that a chapter of its history begins with a journal.
+distributed actor KeptDiary: Entity, Journaled {
+    struct Weather: Activity {
+        static var name: String { "weather" }
+        func run(_ context: ActivityContext) -> String { "rain" }
+    }
+
+    static var kind: ProcessKind { "diary" }
+    static var history: Duration? { KeptShelf.history }
+    static var idle: Duration? { .seconds(1) }
+    var state: [String] = []
+
+    distributed func read() -> [String] { state }
+    distributed func add(_ line: String) throws { try record(line) }
+    distributed func lookOut() async throws { _ = try await perform(Weather()) { try await $0.see($1) } }
+    distributed func see(_ answer: SendAnswer<String>) throws { if case .value(let line) = answer { try add(line) } }
+    func apply(_ change: String) { state.append(change) }
+}

@@ -53,7 +53,7 @@ struct KeptStores {
         let arrivals = Logbook()
         try await GuideCluster.run(["a"]) { node in
             try Hub("chronicles", on: node) {
-                $0.processes = [Chronicle.self, Passbook.self, Errand.self, Tab.self, KeptShelf.self]
+                $0.processes = [Chronicle.self, Passbook.self, Errand.self, Tab.self, KeptShelf.self, KeptDiary.self]
                 $0.activities = [Errand.Fetch.self]
                 $0.dependencies[Chronicle.Arrival.self] = .init { arrivals.add($0) }
                 store(&$0)
