@@ -167,10 +167,7 @@ extension Membership {
         records[name]?.link = nil
         if record.isPresent { noteUnlinked(name) }
         records[name]?.lastEnd = MemberRecord.EndedLink(incarnation: incarnation, end: end)
-        // A member does not announce its leave to those that have announced theirs.
-        if isLeaving, end == .goodbye, record.statement.isDraining, record.memberID.incarnation == incarnation {
-            return bury(.left(record.memberID))
-        }
+        if isLeaving { return }
         guard record.memberID.incarnation == incarnation, record.isPresent, record.lastEnd?.isHard != false else {
             return
         }

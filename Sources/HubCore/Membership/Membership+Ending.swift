@@ -8,6 +8,8 @@ extension Membership {
     /// Records that a member saw this incarnation's OS process exit. Death takes two witnesses, or one in a cluster of
     /// two.
     mutating func witness(_ memberID: MemberID, _ refutation: UInt64, by witness: NodeName) {
+        // Members do not announce their leave to a node that has announced its own, so it cannot tell one from a crash.
+        if isLeaving { return }
         guard var record = records[memberID.name], record.memberID == memberID, record.isPresent,
             witness != memberID.name,
             refutation >= record.statement.refutation, witness == name || records[witness]?.isPresent == true,

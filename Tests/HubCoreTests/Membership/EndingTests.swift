@@ -394,6 +394,26 @@ import Testing
         #expect(!town.has("a") { if case .died = $0 { true } else { false } })
     }
 
+    @Test("a leaving node, which is told of no other leave, takes no exit for a crash", arguments: [2, 3])
+    func leaveInAnyOrder(size: Int) {
+        var formed = Town()
+        for name in (["a", "b", "c"] as [NodeName]).prefix(size) { formed.boot(name, seeds: ["a"]) }
+        formed.run(.seconds(4))
+        let failed = (1...UInt64(100)).filter { seed in
+            var (town, random) = (formed, SeededGenerator(seed: seed))
+            for name in town.names { town.houses[name]?.delay = .milliseconds(Int.random(in: 0...200, using: &random)) }
+            for name in town.names.shuffled(using: &random) {
+                town.ask(.leaveAsked, of: name)
+                town.run(.milliseconds(Int.random(in: 0...100, using: &random)))
+            }
+            town.run(.seconds(2))
+            return town.names.contains { name in
+                town.houses[name]?.hasLeft != true || town.has(name) { if case .died = $0 { true } else { false } }
+            }
+        }
+        #expect(failed.isEmpty)
+    }
+
     @Test("a member without a connection to a leaving node hears of the leave before the node exits")
     func leaveUnconnected() {
         var town = Town()
