@@ -120,7 +120,7 @@ struct TransactionTests {
             }
             await #expect(throws: Scroll.Failure(lines: 1)) { try await attempt(expecting: 7) }
             try await cluster.advance(by: .seconds(60))
-            #expect(try await [ada.look(), bob.look(), scroll.look(), leaver.look()] == [0, 0, 0, 3])
+            #expect(try await [ada.look(), bob.look(), scroll.look(), leaver.look()] as [Int] == [0, 0, 0, 3])
             try await attempt(expecting: 1)
             try await cluster.restartAll(crashing: true)
             try await cluster.advance(by: .seconds(60))
@@ -155,7 +155,7 @@ struct TransactionTests {
                 try await withIdempotencyKey("yes") { try await pay(5, from: ada, to: bob, in: cluster.hub) }
             }
             #expect(error?.code == .keyReused)
-            #expect(try await [ada.look(), bob.look()] == [5, -5])
+            #expect(try await [ada.look(), bob.look()] as [Int] == [5, -5])
         }
     }
 
@@ -185,7 +185,7 @@ struct TransactionTests {
             try await bob.add(-5)
             try await pay(0, from: ada, to: cluster.hub[Purse.self, "idle"], in: cluster.hub)
             try await cluster.restartAll(crashing: true)
-            #expect(try await [ada.look(), bob.look()] == [1, 0])
+            #expect(try await [ada.look(), bob.look()] as [Int] == [1, 0])
             #expect(try await cluster.hub.query(Purse.self).keys().items == ["ada", "bob"])
         }
     }
@@ -203,7 +203,7 @@ struct TransactionTests {
                 try await cluster.hub.transaction { for scroll in scrolls { try await scroll.write(bytes: 600_000) } }
             }
             #expect(error?.code == .tooLarge && error?.outcome == .notExecuted)
-            #expect(try await [scrolls[0].look(), scrolls[1].look()] == [3, 2])
+            #expect(try await [scrolls[0].look(), scrolls[1].look()] as [Int] == [3, 2])
         }
     }
 
@@ -220,12 +220,12 @@ struct TransactionTests {
             store.next.withLock { $0 = [refusal] }
             let error = await #expect(throws: HubError.self) { try await pay(5, from: ada, to: bob, in: cluster.hub) }
             #expect(error?.outcome == .unknown)
-            #expect(try await [ada.look(), bob.look()] == (isMade ? [-5, 5] : [0, 0]))
+            #expect(try await [ada.look(), bob.look()] as [Int] == (isMade ? [-5, 5] : [0, 0]))
             #expect(store.records.commit(store.last.withLock { $0 }) == [false])
 
             store.next.withLock { $0 = [refusal] }
             try await withIdempotencyKey("k") { try await pay(1, from: ada, to: bob, in: cluster.hub) }
-            #expect(try await [ada.look(), bob.look()] == (isMade ? [-6, 6] : [-1, 1]))
+            #expect(try await [ada.look(), bob.look()] as [Int] == (isMade ? [-6, 6] : [-1, 1]))
         }
     }
 
@@ -314,7 +314,7 @@ struct TransactionTests {
             }
             let inTurn = await #expect(throws: RemoteError.self) { try await ada.begin(bob) }
             #expect(inTurn?.message.contains("use a send") == true)
-            #expect(try await [ada.look(), bob.look(), hub[Purse.self, "eve"].look()] == [0, 0, 0])
+            #expect(try await [ada.look(), bob.look(), hub[Purse.self, "eve"].look()] as [Int] == [0, 0, 0])
 
             let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
             let backup = await #expect(throws: HubError.self) { try await hub.backup(to: path) }

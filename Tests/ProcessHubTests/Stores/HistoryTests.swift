@@ -352,7 +352,8 @@ struct HistoryTests {
                 #expect(entities.count { $0.difference != nil } == count)
             }
             #expect(try await hero(3).read() == Belongings(gold: 103, items: ["sword"]))
-            #expect(try await [hero(0).read().gold, hero(29).read().gold, hero(30).read().gold] == [7, 129, 131])
+            #expect(
+                try await [hero(0).read().gold, hero(29).read().gold, hero(30).read().gold] as [Int] == [7, 129, 131])
             let late = StateEdit(changing: "gold", from: .literal("0"), to: .literal("100"))
             let error = await #expect(throws: HubError.self) { try await cluster.hub.edit("Hero:0", of: "Hero", late) }
             #expect(error?.code == .stale)

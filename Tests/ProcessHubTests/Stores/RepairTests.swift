@@ -95,7 +95,7 @@ struct RepairTests {
 
             try await cluster.hub.restore(try #require(cluster.hub.replacedStates().first))
             try await cluster.advance(by: .seconds(70))
-            #expect(try await [ada.gold, cluster.hub[Vault.self, "bob"].gold] == [10, 5])
+            #expect(try await [ada.gold, cluster.hub[Vault.self, "bob"].gold] as [Int] == [10, 5])
             #expect(try await cluster.hub.read(try #require(cluster.hub.replacedStates().last), as: Vault.self) == 101)
             #expect(cluster.hub.forkedStates().isEmpty)
 
