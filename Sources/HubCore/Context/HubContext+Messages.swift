@@ -47,7 +47,7 @@ extension HubContext {
 
     /// Sends this side's quorum information to a node that joins or reconnects.
     mutating func tellCluster(to node: NodeName) {
-        if !quorum.isIdle { step.send(.cluster(quorum.news(at: now)), to: node) }
+        if !quorum.isIdle || quorum.reset != .zero { step.send(.cluster(quorum.news(at: now)), to: node) }
     }
 
     /// Sends nothing if the list is too long for one message. The peers then never treat a child as undeclared.

@@ -6,17 +6,23 @@ struct LostMembers: Equatable, Sendable {
     /// Since when each has been silent. Empty under a quorum strategy, which suspends the smaller side.
     private var silent: [NodeName: Instant] = [:]
     private var memberCount = 1
+    /// The most other members at one time since the first fell silent. No more count, however many have died in turn.
+    private var mostOthers = 0
     /// Those that may be about to return.
     private var awaited: Set<NodeName> = []
     private var awaitedSince = Instant.zero
     private var awaitedUntil = Instant(nanoseconds: .min)
+    /// See ``VoteWatch/isOutvoted``.
+    var isOutvoted = false
+    /// Whether a child would have been given up, had this not been the smaller side.
+    var hasSparedChild = false
 
     /// Whether the silent members are no fewer than the others.
-    var outnumberThisSide: Bool { silent.count >= memberCount }
+    var outnumberThisSide: Bool { min(mostOthers, silent.count) >= memberCount }
 
     /// - Parameter time: leaves out those that have been silent for longer.
     func countSilent(within time: Duration?, at now: Instant) -> Int {
-        silent.values.count { since in time.map { since.duration(to: now) < $0 } ?? true }
+        min(mostOthers, silent.values.count { since in time.map { since.duration(to: now) < $0 } ?? true })
     }
 
     mutating func see(_ view: MemberView, after old: MemberView?, _ settings: HubSettings, at now: Instant) {
@@ -37,11 +43,12 @@ struct LostMembers: Equatable, Sendable {
         if settings.sharesStore, outnumberThisSide {
             expect(Array(silent.keys), until: now.advanced(by: max(comeback, settings.reunion)))
         }
-        // The smaller side takes the silent members for dead only when a new node comes to replace them.
+        // The smaller side forgets them only when a new node comes. Their votes then tell whether they still run.
         let hasNewcomer = view.members.contains { !old.contains($0.name) && silent[$0.name] == nil }
         if hasNewcomer || !outnumberThisSide {
             silent = silent.filter { $0.value.duration(to: now) < settings.reunion }
         }
+        mostOthers = max(silent.isEmpty ? 0 : mostOthers, memberCount - 1)
         for member in lost where view.departure(of: member.name, member.incarnation) == .silent {
             silent[member.name] = now
         }
@@ -66,6 +73,6 @@ extension HubContext {
     /// Until when no child is given up, because its host may be about to report it.
     var endOfWaitForLost: Instant? { lostMembers.endOfWait(isInformed: registry.hasExchangedWithAll, at: now) }
 
-    /// Whether the node may give a child up. A larger side may still be saving its state in a shared store.
-    var mayAbandon: Bool { endOfWaitForLost == nil && !(settings.sharesStore && lostMembers.outnumberThisSide) }
+    /// Whether a larger side may still be saving states in the shared store. No child is given up then either.
+    var isOnSmallerSide: Bool { settings.sharesStore && (lostMembers.outnumberThisSide || lostMembers.isOutvoted) }
 }

@@ -16,6 +16,7 @@ extension HubMachine {
 
     /// Every member finds the same children, but only a child's host acts.
     mutating func findUndeclared() {
+        if hub.settings.undeclared.stops, hub.isOnSmallerSide { return hub.lostMembers.hasSparedChild = true }
         if hub.settings.undeclared.stops, let end = hub.endOfWaitForLost { return hub.due.add(.undeclared, at: end) }
         let found = declarations.take(after: hub.settings.undeclared.time, others: otherIncarnations, at: hub.now)
         for child in found {
@@ -23,9 +24,7 @@ extension HubMachine {
                 let place = hosting.children.place(of: slot), hosting.phase(place) != .given
             else { continue }
             hub.step.tell(.undeclared(child))
-            if hub.settings.undeclared.stops, hub.mayAbandon {
-                hub.giveUp(slot, .abandoned, or: .abandoned)
-            }
+            if hub.settings.undeclared.stops { hub.giveUp(slot, .abandoned, or: .abandoned) }
         }
         if declarations.isWaiting { hub.due.add(.undeclared, at: hub.now.advanced(by: hub.settings.undeclared.time)) }
     }

@@ -29,6 +29,7 @@ extension HubMachine {
         // A node that is a majority by itself must not make a newcomer one too.
         let isForNewcomer = !hub.quorum.hasBegun && (news.size > 1 || hub.quorum.majoritySize == nil)
         guard hub.view?.contains(peer) == true || isForNewcomer else { return }
+        if news.reset > hub.quorum.reset, hub.lostMembers.outnumberThisSide { forgetLostMembers() }
         hub.quorum.hear(news, in: hub.view, hub.settings.partition, at: hub.now)
         tellQuorum()
     }
@@ -36,11 +37,24 @@ extension HubMachine {
     /// Treats the current members as the whole cluster, at an operator's request.
     mutating func resetClusterSize() {
         guard let view = hub.view else { return }
-        if !hub.mayAbandon { beginSweep() }
-        hub.lostMembers.forget()
+        forgetLostMembers()
         hub.quorum.resetSize(under: hub.registry.mint(at: hub.now), in: view, hub.settings.partition, at: hub.now)
         tellQuorum()
         for member in view.members where member.name != hub.node { hub.tellCluster(to: member.name) }
+    }
+
+    private mutating func forgetLostMembers() {
+        if hub.endOfWaitForLost != nil { beginSweep() }
+        hub.lostMembers.forget()
+        resumeAbandoning()
+    }
+
+    /// Looks again at the children that were spared, once this is no longer the smaller side.
+    mutating func resumeAbandoning() {
+        guard hub.lostMembers.hasSparedChild, !hub.isOnSmallerSide else { return }
+        hub.lostMembers.hasSparedChild = false
+        hub.due.add(.confirmation, at: hub.now)
+        if declarations.isWaiting { hub.due.add(.undeclared, at: hub.now) }
     }
 
     /// Why this node has no quorum, in words that follow "because"; `nil` if it has one.

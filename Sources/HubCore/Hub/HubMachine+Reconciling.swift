@@ -82,8 +82,9 @@ extension HubMachine {
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
         case .count: hosting.count(slot, &hub)
         case .stopDesiring:
-            if let end = hub.endOfWaitForLost { hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
-            if hub.mayAbandon { hub.giveUp(slot, .abandoned, or: .abandoned) }
+            if hub.isOnSmallerSide { return hub.lostMembers.hasSparedChild = true }
+            if let end = hub.endOfWaitForLost { return hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
+            hub.giveUp(slot, .abandoned, or: .abandoned)
         }
     }
 

@@ -57,7 +57,11 @@ extension HubMachine {
             if hub.shareVerdict(on: slot) == .unsettled, let member = hub.shares.awaited.first {
                 return "\(member) to say which entities it runs"
             }
-            return hub.doubt(about: .takingOver)?.awaited ?? "another node that has it, or had it last"
+            if let doubt = hub.doubt(about: .takingOver) { return doubt.awaited }
+            if hub.isOnSmallerSide, hub.desiredFact(slot) == .running(.temporary, isNew: false) {
+                return "the other nodes of its store to return or end"
+            }
+            return "another node that has it, or had it last"
         }
         if hub.isHalted, let doubt = hub.doubt(about: .resuming) { return doubt.awaited }
         return switch child.phase {

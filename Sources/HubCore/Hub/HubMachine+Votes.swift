@@ -24,6 +24,8 @@ extension HubMachine {
         let actions = watch.takeActions()
         if watch.decides { hub.quorum.follow(serves: watch.serves, votes: watch.size(at: hub.now)) }
         votes = watch
+        hub.lostMembers.isOutvoted = watch.isOutvoted
+        resumeAbandoning()
         for action in actions {
             switch action {
             case .send(let message, let peer): hub.step.send(.votes(message), to: peer)

@@ -42,7 +42,7 @@ package struct QuorumWatch: Equatable, Sendable {
     /// Graceful leaves since the last reset. The node with the higher count has the more recent size.
     private var leaves = 0
     /// The stamp of the last manual size reset, or zero.
-    private var reset = Stamp.zero
+    private(set) var reset = Stamp.zero
     /// When this side lost quorum. The ages of missing members are frozen at this instant.
     private var since: Instant?
     /// Whether the cluster has ever had both quorum and `minimumMembers`, as seen here or reported by a member.
@@ -57,7 +57,7 @@ package struct QuorumWatch: Equatable, Sendable {
         hasQuorum = !isNeeded
     }
 
-    /// Whether no quorum is required, so no cluster news needs to be sent.
+    /// Whether no quorum is required, so that only a reset is news.
     package var isIdle: Bool { !isNeeded }
     package var members: Int { present.count }
 
@@ -192,7 +192,8 @@ extension QuorumWatch {
     package mutating func hear(
         _ news: ClusterNews, in view: MemberView?, _ strategy: any PartitionStrategy, at now: Instant
     ) {
-        guard isNeeded, news.reset >= reset, news.hasBegun || !hasBegun else { return }
+        guard isNeeded else { return reset = max(reset, news.reset) }
+        guard news.reset >= reset, news.hasBegun || !hasBegun else { return }
         let old = (reset, size, missing.count, hasBegun)
         // Prefer the size from the node with the more complete history.
         if news.reset > reset || (news.hasBegun && !hasBegun) || news.leaves > leaves {
@@ -225,7 +226,7 @@ extension QuorumWatch {
     package mutating func resetSize(
         under stamp: Stamp, in view: MemberView, _ strategy: any PartitionStrategy, at now: Instant
     ) {
-        guard isNeeded else { return }
+        guard isNeeded else { return reset = stamp }
         (reset, size, leaves, hasBegun) = (stamp, max(1, present.count), 0, true)
         forgetHistory()
         judge(in: view, strategy, at: now)

@@ -158,9 +158,11 @@ struct VoteTally: Equatable, Sendable {
     var remaining: [Vote] { votes.filter { left[$0.run] == nil } }
 
     /// A name has one vote, its youngest. Otherwise a node that keeps crashing would outvote the others.
-    func count(at now: Instant) -> Count {
+    ///
+    /// - Parameter countsNew: whether the votes of newcomers count before their grace is over.
+    func count(at now: Instant, countsNew: Bool = false) -> Count {
         let counted = votes.filter { $0.standing == .counted }
-        let hasGrace = counted.contains(where: isSeen)
+        let hasGrace = !countsNew && counted.contains(where: isSeen)
         var count = Count()
         var names: Set<NodeName> = []
         for vote in counted.reversed() {

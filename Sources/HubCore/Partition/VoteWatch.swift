@@ -8,8 +8,8 @@
 /// 4. A vote is dropped once it has stood still for longer than a lease.
 /// 5. A side that gains the majority while it misses a member waits out that member's lease.
 ///
-/// Under any other strategy than ``SharedStoreQuorum`` the votes decide nothing. They still reveal strangers, tell
-/// whether the store takes writes, and let a rolling deploy change the strategy.
+/// Under any other strategy than ``SharedStoreQuorum`` the votes give no quorum. They still reveal strangers and the
+/// ``MainSide``, tell whether the store takes writes, and let a rolling deploy change the strategy.
 package struct VoteWatch: Equatable, Sendable {
     package enum Action: Equatable, Sendable {
         case send(VoteMessage, to: NodeName)
@@ -34,6 +34,7 @@ package struct VoteWatch: Equatable, Sendable {
     private var actions: [Action] = []
     private var tally: VoteTally
     private var discovery = StoreDiscovery()
+    private var mainSide = MainSide()
     private var own: Vote
     private var visit: Visit?
     /// `nil` before the first view, and after the last.
@@ -87,6 +88,9 @@ package struct VoteWatch: Equatable, Sendable {
 
     /// Whether a new node still expects its first quorum.
     var isUndecided: Bool { undecidedUntil != nil }
+
+    /// Whether the cluster may be running without this node, although its strategy lets it serve.
+    var isOutvoted: Bool { !decides && !mainSide.isHere }
 
     package mutating func takeActions() -> [Action] { exchange(&actions, with: []) }
 
@@ -183,6 +187,8 @@ package struct VoteWatch: Equatable, Sendable {
                 actions.append(.note(.recall))
             }
             if nextRound <= now { askMembers(at: now) }
+        } else if tally.readAt != nil {
+            mainSide.see(tally.count(at: now, countsNew: true), at: now)
         }
         if exchange(&strangers, with: tally.strangers) != strangers { actions.append(.note(.strangers(strangers))) }
         guard visit == nil, let due = nextVisit, due <= now else { return }

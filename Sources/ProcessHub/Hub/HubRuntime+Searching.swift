@@ -57,8 +57,10 @@ extension HubRuntime {
         driver.postSoon(.searchAsked(number, nil))
         guard case .unsure(let doubt) = await promise.value() else { return }
         if isOver { throw left() }
+        let advice = doubt == .silent ? ". If they are gone for good, replace them or reset the size" : ""
         throw HubError(
-            .partitioned, "node \(calls.name) may be cut off: a stop waits for \(doubt.awaited)", outcome: .notExecuted)
+            .partitioned, "node \(calls.name) may be cut off: a stop waits for \(doubt.awaited)\(advice)",
+            outcome: .notExecuted)
     }
 
     /// Finds a child that readers do not know, for its subscribers. They ask again if `done` is not called.

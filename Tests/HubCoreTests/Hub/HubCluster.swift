@@ -86,6 +86,8 @@ final class HubCluster {
     var settings = HubSettings()
     /// How nodes went that are in a view no longer; who is not named here fell silent.
     var departures: [Departure] = []
+    /// Those in the shared store, by run.
+    private var votes: [UInt64: Vote] = [:]
     /// What the authority grants has to be above it.
     var highestGranted = Epoch.none
     /// The owners, if the authority is to refuse the claims of other nodes.
@@ -569,9 +571,12 @@ final class HubCluster {
         case .deactivated(let instance, _):
             if node.activated[instance] != 1 { faults.append("\(instance) deactivated without activation (S13)") }
             node.activated[instance] = 0
-        case .votes(.list): post(.votes(.listed([])), to: node.name, after: 1_000)
-        case .votes(.write):
+        case .votes(.list(let dropped)):
+            for vote in dropped { votes[vote.run] = nil }
+            post(.votes(.listed(votes.values.sorted { $0.run < $1.run })), to: node.name, after: 1_000)
+        case .votes(.write(let vote)):
             let time = min(probeTime(node.name) ?? Limits.storeProbe, Limits.storeProbe)
+            if time < Limits.storeProbe { votes[vote.run] = vote }
             post(.votes(.written(time < Limits.storeProbe)), to: node.name, after: time.wholeNanoseconds)
         default: break
         }

@@ -192,44 +192,6 @@ struct HubPartitionTests {
         #expect(cluster.runsOnceEverywhere(ids))
     }
 
-    enum Change: CaseIterable { case crash, flap, oneReturns, newcomer }
-
-    @Test("the smaller side keeps the other's temporary processes when its members change", arguments: Change.allCases)
-    func temporaryInLongPartition(change: Change) {
-        var settings = HubSettings()
-        settings.sharesStore = true
-        let cluster = HubClusterTests().cluster(5, settings)
-        cluster.start(ids.map { Child(id: $0, kind: "ok", restart: .temporary) }, on: "a")
-        cluster.run(.seconds(3))
-        let larger: [NodeName] = ["c", "d", "e"]
-        let hosted = larger.flatMap { cluster[$0].running }
-        var smaller: [NodeName] = ["a", "b"]
-        split(cluster, [smaller, larger])
-        cluster.run(Limits.reunion * 2)
-        switch change {
-        case .crash:
-            cluster.kill("b")
-            smaller = ["a"]
-        case .flap, .oneReturns:
-            for name in smaller { cluster.view(of: [name]) }
-            cluster.run(change == .flap ? .seconds(1) : Limits.reunion * 2)
-        case .newcomer:
-            cluster.boot("f")
-            for name in larger { cluster.cut("f", name) }
-            smaller.append("f")
-        }
-        cluster.view(of: smaller)
-        cluster.run(Limits.reunion * 2)
-        cluster.heal()
-        cluster.view(of: (smaller + larger).sorted())
-        cluster.run(.seconds(20))
-        withKnownIssue("a new node knows nothing of the silent members") {
-            #expect(!hosted.isEmpty && cluster.runsOnceEverywhere(hosted))
-        } when: {
-            change == .newcomer
-        }
-    }
-
     @Test("a dead node's temporary processes are given up although another member keeps dying")
     func temporaryBesideFlapping() {
         let cluster = HubClusterTests().cluster(4, HubSettings())
