@@ -86,6 +86,11 @@ struct SmallerSideTests {
             cluster.view(of: Self.larger)
             split.become(["a", "b"])
         }
+        withKnownIssue("a stop counts only the silent members that its node remembers, and not the votes") {
+            #expect(split.thatMayStop(split.smaller) == [])
+        } when: {
+            ![.crash, .flap, .oneReturns].contains(change)
+        }
         let all = (split.smaller + Self.larger).sorted()
         cluster.heal()
         cluster.view(of: all)
