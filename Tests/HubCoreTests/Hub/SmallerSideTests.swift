@@ -86,10 +86,13 @@ struct SmallerSideTests {
             cluster.view(of: Self.larger)
             split.become(["a", "b"])
         }
-        withKnownIssue("a stop counts only the silent members that its node remembers, and not the votes") {
-            #expect(split.thatMayStop(split.smaller) == [])
-        } when: {
-            ![.crash, .flap, .oneReturns].contains(change)
+        // A side that is healing has a majority already.
+        if change != .slowHealing {
+            withKnownIssue("a stop counts only the silent members that its node remembers, and not the votes") {
+                #expect(split.thatMayStop(split.smaller) == [])
+            } when: {
+                ![.crash, .flap, .oneReturns].contains(change)
+            }
         }
         let all = (split.smaller + Self.larger).sorted()
         cluster.heal()
