@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Dispatch
+internal import Foundation
 internal import HubCore
 internal import NIOCore
 internal import NIOPosix
@@ -32,10 +33,10 @@ struct ReadRoundTests {
             }
         }
         await withCheckedContinuation { done in held.notify(queue: .global()) { done.resume() } }
-        for stream in 1...50 { connection.send(stream: UInt64(stream), [UInt8](repeating: 7, count: 100)) }
-        try await eventually("everything is written") {
-            connection.outbound.isIdle
-        }
+        let payloads = (1...50).map { [UInt8](repeating: $0, count: 100) }
+        for (stream, payload) in payloads.enumerated() { connection.send(stream: UInt64(stream + 1), payload) }
+        // Written is not enough: TCP holds small writes back until the first ten are acknowledged.
+        try await eventually("everything has arrived") { hasUnread(payloads[49], onPort: Int(a.address.port)) }
         let seen = Mutex<Int?>(nil)
         ReadRound.after(on: near) { seen.withLock { $0 = a.recorder.now.frameCount } }
         for _ in 0..<threads { hold.signal() }
@@ -44,6 +45,22 @@ struct ReadRoundTests {
         await a.stop()
         await b.stop()
         try await near.shutdownGracefully()
+    }
+
+    /// Whether a connection to a port of this process has received these bytes, which stay unread.
+    private func hasUnread(_ bytes: [UInt8], onPort port: Int) -> Bool {
+        let descriptors = (try? FileManager.default.contentsOfDirectory(atPath: "/dev/fd")) ?? []
+        return descriptors.compactMap { CInt($0) }.contains { descriptor in
+            var address = sockaddr_in()
+            var length = socklen_t(MemoryLayout<sockaddr_in>.size)
+            let status = withUnsafeMutablePointer(to: &address) {
+                $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(descriptor, $0, &length) }
+            }
+            guard status == 0, UInt16(bigEndian: address.sin_port) == port else { return false }
+            var unread = [UInt8](repeating: 0, count: 16_384)
+            let count = recv(descriptor, &unread, unread.count, CInt(MSG_PEEK) | CInt(MSG_DONTWAIT))
+            return unread.prefix(max(0, count)).contains(bytes)
+        }
     }
 
     @Test("repeated rounds finish even when there is nothing to read")
