@@ -60,9 +60,8 @@ extension DurabilityMachine {
                 members.lostAt = now
                 vault.noteLoss(of: member.name)
             }
-            // One that restarts at once is never absent from a view.
-            if !new.contains(member.name) { roster.reports[member.name] = nil }
         }
+        forgetEvacuations(of: old?.members ?? [])
         members.arrived = members.arrived.filter { new.contains($0.key) }
         members.corrected = members.corrected.filter { new.contains($0.key) }
         if old?.members.map(\.incarnation) != new.members.map(\.incarnation) { members.changedAt = now }
@@ -70,6 +69,8 @@ extension DurabilityMachine {
             old?[node].flatMap { before in new[node].map { $0.incarnation != before.incarnation } } == true
         if hasRejoined || !placement.hasQuorum { roster.doubtEvacuations() }
         updateRoster(after: old, isChanged: false)
+        // One that restarts at once is never absent from a view, and keeps its report.
+        for member in old?.members ?? [] where !new.contains(member.name) { roster.reports[member.name] = nil }
         if old == nil, !missingKeepers.isEmpty { effects.append(.tell(.waitsFor(missingKeepers))) }
         for peer in arrivals {
             arrived(peer)
@@ -81,6 +82,16 @@ extension DurabilityMachine {
         for change in changes where settings.sendsCopies { due.add(.membersSettled, at: change) }
         scheduleRepair(after: old)
         membersChanged()
+    }
+
+    /// A member that has restarted, or has ended its drain, may get states that it has not handed over.
+    private mutating func forgetEvacuations(of earlier: [Member]) {
+        for before in earlier {
+            guard let member = view?[before.name] else { continue }
+            let hasResumed = before.service == .draining && member.service != .draining
+            if hasResumed, member.name == node { repair.isEvacuated = false }
+            if hasResumed || member.incarnation != before.incarnation { roster.reports[member.name]?.replaced = [] }
+        }
     }
 
     /// A member is new, or has lost its copies or its promises.
@@ -168,14 +179,15 @@ extension DurabilityMachine {
         let isOther = roster.id(of: keeper.name).map { $0 != keeper.id } ?? false
         if keeper == roster.own || (view.contains(keeper.name) && !isOther) {
             guard view[keeper.name]?.service == .draining else { return nil }
-            return gap.flatMap { $0.way == nil ? $0 : nil } ?? KeeperRoster.Gap(since: now)
+            return gap.flatMap { $0.way == nil ? $0 : nil }
+                ?? KeeperRoster.Gap(since: now, isEvacuated: roster.hasReportedEvacuation(keeper))
         }
         if gap?.way != nil { return gap }
         let way = old?[keeper.name].map { view.departure(of: $0.name, $0.incarnation) } ?? .silent
         gap = gap?.isEvacuated == true ? gap : KeeperRoster.Gap(since: now)
         gap?.way = isOther ? .ended : way
         gap?.mayHaveRun = way != .left && old?[keeper.name] != nil && !isOther
-        if way == .left, settings.store != .local { gap?.isEvacuated = true }
+        if way == .left, settings.store != .local || roster.hasReportedEvacuation(keeper) { gap?.isEvacuated = true }
         gap?.hadOnlyCopies = way != .left && repair.hasOnlyCopies && roster.keepers.count <= 2
         return gap
     }

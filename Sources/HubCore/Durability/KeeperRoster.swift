@@ -56,6 +56,11 @@ struct KeeperRoster: Equatable, Sendable {
         }
     }
 
+    /// Whether a member has said that it has handed its states over. That can arrive before the view in which it drains.
+    func hasReportedEvacuation(_ keeper: Keeper) -> Bool {
+        reports[keeper.name].map { $0.id == keeper.id && $0.replaced.contains(keeper.id) } ?? false
+    }
+
     mutating func doubtEvacuations() {
         for (id, gap) in gaps where gap.isEvacuated { gaps[id]?.mayHaveRun = true }
     }

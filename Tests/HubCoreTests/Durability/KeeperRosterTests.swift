@@ -41,6 +41,32 @@ struct KeeperRosterTests {
         #expect(node.keepers(at: .seconds(1)) == ["a", "b", "s"])
     }
 
+    enum Sign { case report, drain, leave, crash, restart, resume }
+
+    @Test(
+        "a keeper's report of its evacuation counts wherever it arrives between the views of that drain",
+        arguments: [
+            ([.report, .drain, .leave], true), ([.drain, .report, .leave], true), ([.drain, .leave, .report], true),
+            ([.report, .leave], true), ([.leave, .report], true),
+            ([.drain, .leave], false), ([.report, .crash], false), ([.report, .restart, .drain, .leave], false),
+            ([.drain, .report, .resume, .drain, .leave], false),
+        ] as [([Sign], Bool)])
+    func order(signs: [Sign], isEvacuated: Bool) {
+        let node = Newcomer(store: .local, members: ["a", "b", "c", "s"], evacuated: [])
+        let restarted: NodeName? = signs.contains(.restart) ? "b" : nil
+        for sign in signs {
+            switch sign {
+            case .report: node.hear(from: 1, evacuated: [2])
+            case .drain: node.see(["a", "b", "c", "s"], draining: "b", restarted: restarted)
+            case .leave: node.see(["a", "c", "s"], left: "b", restarted: restarted)
+            case .crash: node.see(["a", "c", "s"])
+            case .restart, .resume: node.see(["a", "b", "c", "s"], restarted: restarted)
+            }
+        }
+        #expect(node.machine.missingKeepers == (isEvacuated ? [] : ["b"]))
+        #expect(node.machine.roster.news.evacuated == (isEvacuated ? [2] : []))
+    }
+
     @Test("a node that was cut off no longer tells which keepers handed their states over")
     func cutOff() {
         let node = Newcomer(store: .local, members: ["a", "s"], evacuated: [2, 3])

@@ -25,11 +25,21 @@ final class Newcomer {
         hear(evacuated: evacuated)
     }
 
-    func see(_ names: [NodeName], as own: UInt64 = 1) {
+    func see(
+        _ names: [NodeName], as own: UInt64 = 1, draining: NodeName? = nil, left: NodeName? = nil,
+        restarted: NodeName? = nil
+    ) {
         let numbers: [NodeName: UInt64] = ["a": 11, "b": 12, "c": 13]
-        let members = names.map { Member(name: $0, incarnation: Incarnation(rawValue: numbers[$0] ?? own)) }
+        func incarnation(of name: NodeName) -> Incarnation {
+            Incarnation(rawValue: (numbers[name] ?? own) + (name == restarted ? 100 : 0))
+        }
+        let members = names.map {
+            Member(name: $0, incarnation: incarnation(of: $0), service: $0 == draining ? .draining : .inService)
+        }
+        let departures = left.map { [Departure($0, incarnation(of: $0), .left)] } ?? []
         let version = (machine.view?.version ?? 0) + 1
-        tell(.viewChanged(MemberView(version: version, node: "s", standing: .serving, members: members)))
+        let view = MemberView(version: version, node: "s", standing: .serving, members: members, departures: departures)
+        tell(.viewChanged(view))
     }
 
     func hear(from sender: Int = 0, evacuated: [UInt64], era: Stamp = .zero) {
