@@ -14,6 +14,9 @@ struct LostMembers: Equatable, Sendable {
     private var awaitedUntil = Instant(nanoseconds: .min)
     /// See ``VoteWatch/isOutvoted``.
     var isOutvoted = false
+    var outsiders = Outsiders()
+    /// Whether an operator has declared the members to be the whole cluster, and none has been lost since.
+    private(set) var isSizeReset = false
     /// Whether a child would have been given up, had this not been the smaller side.
     var hasSparedChild = false
 
@@ -34,6 +37,7 @@ struct LostMembers: Equatable, Sendable {
         let lost = old.members.filter {
             view[$0.name]?.incarnation != $0.incarnation && view.departure(of: $0.name, $0.incarnation) != .left
         }
+        if !lost.isEmpty { isSizeReset = false }
         let comeback = Limits.comeback * max(1, settings.distance)
         // Members that keep dying must not prolong the wait for ever.
         expect(lost.map(\.name), until: min(now, awaitedSince.advanced(by: Limits.reunion)).advanced(by: comeback))
@@ -66,12 +70,22 @@ struct LostMembers: Equatable, Sendable {
         now < awaitedUntil && !(awaited.isEmpty && isInformed) ? awaitedUntil : nil
     }
 
-    mutating func forget() { (silent, awaited) = ([:], []) }
+    mutating func forget() {
+        silent = [:]
+        awaited = []
+        isSizeReset = true
+    }
 }
 
 extension HubContext {
     /// Until when no child is given up, because its host may be about to report it.
     var endOfWaitForLost: Instant? { lostMembers.endOfWait(isInformed: registry.hasExchangedWithAll, at: now) }
+
+    /// The nodes outside the view that count for a stop's majority by their votes.
+    var outsiders: Outsiders { lostMembers.isSizeReset ? Outsiders() : lostMembers.outsiders }
+
+    /// Whether they are known to run, and are no fewer than the members.
+    var isOutnumberedByOutsiders: Bool { outsiders.running > otherMembers }
 
     /// Whether a larger side may still be saving states in the shared store. No child is given up then either.
     var isOnSmallerSide: Bool { settings.sharesStore && (lostMembers.outnumberThisSide || lostMembers.isOutvoted) }

@@ -25,6 +25,7 @@ extension HubMachine {
         if watch.decides { hub.quorum.follow(serves: watch.serves, votes: watch.size(at: hub.now)) }
         votes = watch
         hub.lostMembers.isOutvoted = watch.isOutvoted
+        hub.lostMembers.outsiders = watch.outsiders(at: hub.now)
         resumeAbandoning()
         for action in actions {
             switch action {

@@ -6,6 +6,7 @@ struct VoteTally: Equatable, Sendable {
         var seen = 0
         var unseen: [Vote] = []
         var seesOldest = false
+        var youngest: NodeName?
 
         var isEmpty: Bool { seen == 0 && unseen.isEmpty }
         var hasMajority: Bool { seen > unseen.count || (seen == unseen.count && seesOldest) }
@@ -168,10 +169,20 @@ struct VoteTally: Equatable, Sendable {
         for vote in counted.reversed() {
             if hasGrace, isInGrace(vote, at: now) { continue }
             guard names.insert(vote.node).inserted, left[vote.run] == nil else { continue }
+            count.youngest = count.youngest ?? vote.node
             count.seesOldest = isSeen(vote)
             if count.seesOldest { count.seen += 1 } else { count.unseen.append(vote) }
         }
         return count
+    }
+
+    /// In a tie the youngest vote is left out, so that a stray node does not block a cluster of one.
+    func outsiders(at now: Instant) -> Outsiders {
+        guard readAt != nil else { return Outsiders(count: nil) }
+        let count = count(at: now, countsNew: true)
+        var names = count.unseen.map(\.node).filter { members[$0] == nil }
+        if names.count * 2 == count.seen + count.unseen.count { names.removeAll { $0 == count.youngest } }
+        return Outsiders(count: names.count, running: Set(strangers).intersection(names).count)
     }
 
     /// A newcomer may vote before all members see it. A new vote that stands still is probably an old one that has

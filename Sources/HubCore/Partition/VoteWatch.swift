@@ -92,6 +92,9 @@ package struct VoteWatch: Equatable, Sendable {
     /// Whether the cluster may be running without this node, although its strategy lets it serve.
     var isOutvoted: Bool { !decides && !mainSide.isHere }
 
+    /// None where the votes decide, because a side that serves has most of them.
+    func outsiders(at now: Instant) -> Outsiders { decides ? Outsiders() : tally.outsiders(at: now) }
+
     package mutating func takeActions() -> [Action] { exchange(&actions, with: []) }
 
     private var lease: Duration { Limits.voteLease * distance }

@@ -24,6 +24,10 @@ struct Searches: Equatable, Sendable {
         let end: Instant
         var answered: Set<NodeName> = []
         var listed: Set<ChildID> = []
+        /// How long after the end its roll calls still wait, so that the votes of crashed nodes can expire.
+        var overtime = Duration.zero
+
+        var hasRollCall: Bool { searches.contains { $0.child == nil } }
     }
 
     private var unasked = PiecedQueue<Search>()
@@ -67,9 +71,11 @@ struct Searches: Equatable, Sendable {
     mutating func roundIsDue(_ number: UInt64, _ hub: inout HubContext) {
         judge(number, isLate: true, &hub)
         guard let round = rounds.removeValue(forKey: number) else { return }
-        guard doubt(about: round, &hub) == nil else { return ask(round, as: number, &hub) }
-        // Members list these children. Either their starts are on the way here, or their stops on the way there.
-        ask(Round(searches: round.searches, end: round.end), as: hub.random.next(), &hub)
+        let lacksAnswers = round.hasRollCall && doubt(about: round, isRollCall: true, &hub) == .noMajority
+        guard !lacksAnswers, doubt(about: round, &hub) == nil else { return ask(round, as: number, &hub) }
+        // Either members list these children, and their starts or stops are on the way. Or a roll call waits for
+        // outsiders, and will need fresh answers afterwards.
+        ask(Round(searches: round.searches, end: round.end, overtime: round.overtime), as: hub.random.next(), &hub)
     }
 
     private mutating func ask(_ round: Round, as number: UInt64, _ hub: inout HubContext) {
@@ -111,9 +117,13 @@ struct Searches: Equatable, Sendable {
     }
 
     private mutating func judgeRollCalls(_ number: UInt64, _ hub: inout HubContext) {
-        guard var round = rounds[number], round.searches.contains(where: { $0.child == nil }) else { return }
-        let doubt = doubt(about: round, countsAllSilent: true, &hub)
-        guard doubt == nil || doubt == .noQuorum || doubt == .silent || round.end <= hub.now else { return }
+        guard var round = rounds[number], round.hasRollCall else { return }
+        let doubt = doubt(about: round, isRollCall: true, &hub)
+        if doubt == .outsiders { round.overtime = Limits.voteExpiry * max(1, hub.settings.distance) }
+        let isRefused = doubt == .noQuorum || doubt == .silent || hub.isOutnumberedByOutsiders
+        guard doubt == nil || isRefused || round.end.advanced(by: round.overtime) <= hub.now else {
+            return rounds[number] = round
+        }
         for search in round.searches where search.child == nil {
             ended.append(Search(child: nil, asker: search.asker, result: doubt.map { .unsure($0) } ?? .absent))
         }
@@ -122,15 +132,17 @@ struct Searches: Equatable, Sendable {
     }
 
     /// A member of a release that cannot be asked counts as having answered.
-    private func doubt(about round: Round, countsAllSilent: Bool = false, _ hub: inout HubContext) -> ViewDoubt? {
+    private func doubt(about round: Round, isRollCall: Bool = false, _ hub: inout HubContext) -> ViewDoubt? {
         if hub.isPartitioned { return .noQuorum }
         guard hub.registry.isReady else { return .joining }
         if hub.registry.isViewPartial { return .partial }
         // A node that has lost its lease does not wait for the silent members: they go on without it.
-        let patience = hub.isAuthorityLost || countsAllSilent ? nil : hub.settings.reunion
+        let patience = hub.isAuthorityLost || isRollCall ? nil : hub.settings.reunion
         let members = hub.otherMembers + 1
-        let size = members + hub.lostMembers.countSilent(within: patience, at: hub.now)
-        if members * 2 <= size { return .silent }
+        let silent = hub.lostMembers.countSilent(within: patience, at: hub.now)
+        if members <= silent { return .silent }
+        guard let outsiders = isRollCall ? hub.outsiders.count : 0, members > outsiders else { return .outsiders }
+        let size = members + max(silent, outsiders)
         let unheard = hub.registry.otherMembers.count { !round.answered.contains($0) }
         return (members - unheard) * 2 > size ? nil : .noMajority
     }

@@ -23,6 +23,8 @@ package enum ViewDoubt: Equatable, Sendable {
     case formerMembers
     /// Too few members have answered a question.
     case noMajority
+    /// Half of the nodes that use the shared store are no members.
+    case outsiders
 
     /// What ends the doubt. It follows the words "waits for".
     package var awaited: String {
@@ -39,6 +41,7 @@ package enum ViewDoubt: Equatable, Sendable {
         case .changed: "news of members that have just come or gone"
         case .formerMembers: "former members to return"
         case .noMajority: "answers from a majority of the cluster"
+        case .outsiders: "the other nodes of its store to return or end"
         }
     }
 }

@@ -46,12 +46,7 @@ struct SmallerSideTests {
 
         /// Those of the nodes that find the majority that a stop needs.
         func thatMayStop(_ names: [NodeName]) -> [NodeName] {
-            names.filter { name in
-                let number = UInt64(cluster[name].notes.count)
-                cluster.post(.searchAsked(number, nil), to: name)
-                cluster.run(Limits.search * 2)
-                return cluster[name].notes.contains { if case .searched(number, .absent) = $0 { true } else { false } }
-            }
+            names.filter { cluster.rollCall(on: $0) == .absent }
         }
     }
 
@@ -87,13 +82,7 @@ struct SmallerSideTests {
             split.become(["a", "b"])
         }
         // A side that is healing has a majority already.
-        if change != .slowHealing {
-            withKnownIssue("a stop counts only the silent members that its node remembers, and not the votes") {
-                #expect(split.thatMayStop(split.smaller) == [])
-            } when: {
-                ![.crash, .flap, .oneReturns].contains(change)
-            }
-        }
+        if change != .slowHealing { #expect(split.thatMayStop(split.smaller + Self.larger) == Self.larger) }
         let all = (split.smaller + Self.larger).sorted()
         cluster.heal()
         cluster.view(of: all)
@@ -143,6 +132,17 @@ struct SmallerSideTests {
         #expect(split.cluster.areGone(split.hosted))
     }
 
+    @Test("a reset overrules the votes of nodes that run, until a member is lost")
+    func resetBesideVotes() {
+        let split = Split()
+        split.become(["a", "b", "f"])
+        split.cluster.post(.clusterSizeReset, to: "a")
+        split.cluster.run(.seconds(1))
+        #expect(split.thatMayStop(split.smaller) == split.smaller)
+        split.become(["a", "f"])
+        #expect(split.thatMayStop(split.smaller) == [])
+    }
+
     @Test("it gives them up when the other side's votes expire, with no change of its own members")
     func expiry() {
         let split = Split()
@@ -153,5 +153,66 @@ struct SmallerSideTests {
         for name in Self.larger { split.cluster.kill(name) }
         split.cluster.run(.seconds(20))
         #expect(split.cluster.areGone(split.hosted))
+    }
+
+    private func cluster(of count: Int) -> HubCluster {
+        var settings = HubSettings()
+        settings.sharesStore = true
+        let cluster = HubClusterTests().cluster(count, settings)
+        cluster.run(Limits.reunion)
+        return cluster
+    }
+
+    @Test("a stray node refuses stops from its first moment, and blocks no other", arguments: [1, 3])
+    func stray(members: Int) {
+        let cluster = cluster(of: members)
+        cluster.boot("x")
+        cluster.view(of: ["x"])
+        #expect(cluster.rollCall(on: "x") == .unsure(.outsiders))
+        cluster.run(Limits.reunion)
+        #expect(cluster.rollCall(on: "x", within: .milliseconds(1)) == .unsure(.outsiders))
+        #expect(cluster.rollCall(on: "a", within: .milliseconds(50)) == .absent)
+    }
+
+    @Test("a stop on the successors of crashed nodes waits for the old votes to expire", arguments: [1, 4])
+    func successors(count: Int) {
+        let cluster = cluster(of: 5)
+        for name in ["a", "b"] + Self.larger { cluster.kill(name) }
+        let names = (0..<count).map { NodeName("x\($0)") }
+        for name in names { cluster.boot(name) }
+        cluster.view(of: names)
+        #expect(cluster.rollCall(on: "x0") == .absent)
+    }
+
+    @Test("a stop waits for new nodes that have voted and are about to join")
+    func joining() {
+        let cluster = cluster(of: 1)
+        let names: [NodeName] = ["x", "y", "z"]
+        for name in names { cluster.boot(name) }
+        cluster.view(of: names)
+        cluster.run(Limits.voteRenewal.otherwise + .milliseconds(100))
+        cluster.post(.searchAsked(0, nil), to: "a")
+        cluster.run(.seconds(1))
+        #expect(cluster.result(of: 0, on: "a") == nil)
+        cluster.view(of: ["a"] + names)
+        cluster.run(.seconds(1))
+        #expect(cluster.result(of: 0, on: "a") == .absent)
+    }
+}
+
+extension HubCluster {
+    /// Asks for the majority that a stop needs, which must be granted or refused in time.
+    fileprivate func rollCall(on name: NodeName, within time: Duration = Limits.operationDeadline) -> SearchResult? {
+        let number = UInt64(self[name].notes.count)
+        post(.searchAsked(number, nil), to: name)
+        run(time)
+        let result = result(of: number, on: name)
+        #expect(result != nil)
+        return result
+    }
+
+    fileprivate func result(of search: UInt64, on name: NodeName) -> SearchResult? {
+        for case .searched(search, let result) in self[name].notes { return result }
+        return nil
     }
 }
