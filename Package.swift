@@ -248,6 +248,7 @@ let package = Package(
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
             ],
             swiftSettings: settings),
         .executableTarget(
@@ -283,7 +284,11 @@ let package = Package(
         // Programs that the tests run.
         .executableTarget(
             name: "body-program",
-            dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/Programs/Body",
+            dependencies: [
+                "ProcessHub", "HubCommand", .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ], path: "Tests/Programs/Body",
             swiftSettings: settings),
         .executableTarget(
             name: "handoff-program",

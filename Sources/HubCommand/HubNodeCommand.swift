@@ -92,8 +92,10 @@ public enum HubNodeCommand {
             }
         }
         do {
-            NodeOptions.warnOfRepeats(in: Array(CommandLine.arguments.dropFirst()))
-            let command = try ProgramCommand.parse()
+            let words = Array(CommandLine.arguments.dropFirst())
+            NodeOptions.warnOfRepeats(in: words)
+            // Without any word, the parser would bury a mistake in the variables under its whole help.
+            let command = try ProgramCommand.parse(words.isEmpty ? ["--"] : words)
             try await run(NodeProgram(command.options, hub: hub, configure))
         } catch {
             ProgramCommand.exit(withError: error)

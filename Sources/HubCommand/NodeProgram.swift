@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import Foundation
 internal import HubAdmin
 internal import Logging
+internal import NIOCore
 package import ProcessHub
 internal import ServiceLifecycle
 
@@ -39,7 +40,9 @@ package struct NodeProgram: Sendable {
                 return { try await $0.node.runServices(services) }
             })
         } catch let error where !(error is ExitCode) {
-            try? FileHandle.standardError.write(contentsOf: Data("phub: \(error)\n".utf8))
+            let isPortTaken = (error as? IOError)?.errnoCode == EADDRINUSE
+            let why = isPortTaken ? "the port of a service is in use: give your server another one" : "\(error)"
+            try? FileHandle.standardError.write(contentsOf: Data("phub: \(why)\n".utf8))
             throw ExitCode(70)
         }
     }

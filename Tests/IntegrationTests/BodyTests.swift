@@ -25,6 +25,18 @@ struct BodyTests {
         #expect(end.status != 0 && end.output.contains("Mishap"), "\(end.output)")
     }
 
+    @Test(
+        "a program without arguments names its mistake, and prints no help",
+        arguments: [
+            (["PHUB_SECRET": "short"], 64, "the secret needs 32"), ([:], 70, "the port of a service is in use"),
+        ] as [([String: String], Int32, String)])
+    func mistakes(variables: [String: String], status: Int32, words: String) async throws {
+        let program = try await RunningProgram(
+            [Self.program.path], environment: variables.merging(["PHUB_NAME": "a", "PHUB_ADMIN": "off"]) { $1 })
+        #expect(try await program.end().status == status)
+        #expect(program.output.contains(words) && !program.output.contains("OPTIONS"), "\(program.output)")
+    }
+
     private func run(
         _ role: String, _ signal: Int32?
     ) async throws -> (status: Int32, isSignaled: Bool, output: String) {

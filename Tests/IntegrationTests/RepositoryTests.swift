@@ -95,7 +95,7 @@ struct RepositoryTests {
                 "HubCommand",
                 [
                     "HubAdmin", "HubMetrics", "ProcessHub", "ArgumentParser", "Configuration", "CoreMetrics",
-                    "Foundation", "HubPostgres", "HubSecret", "Logging", "ServiceLifecycle",
+                    "Foundation", "HubPostgres", "HubSecret", "Logging", "NIOCore", "ServiceLifecycle",
                 ]
             ),
             ("HubClient", ["Foundation", "Observation"]),

@@ -2,8 +2,12 @@
 
 internal import Distributed
 internal import Foundation
+internal import HubCommand
 internal import Logging
+internal import NIOCore
+internal import NIOPosix
 internal import ProcessHub
+internal import ServiceLifecycle
 
 /// A user's program in its simplest form, for the tests that send it signals: its node runs while its body does.
 @main
@@ -11,7 +15,7 @@ struct BodyProgram {
     struct Mishap: Error {}
 
     static func main() async throws {
-        let role = CommandLine.arguments.dropFirst().first
+        guard let role = CommandLine.arguments.dropFirst().first else { return await runFromVariables() }
         let logger = Logger(label: "body") { StreamLogHandler.standardError(label: $0) }
         let node = Node(name: "body", logger: logger)
         let hub = try Hub("h", on: node) { $0.processes = [Idler.self] }
@@ -29,6 +33,22 @@ struct BodyProgram {
             }
         }
         print("returned")
+    }
+
+    private static func runFromVariables() async {
+        await HubNodeCommand.main("h") {
+            $0.processes = [Idler.self]
+        } services: { _ in
+            [ServerOnTakenPort()]
+        }
+    }
+}
+
+struct ServerOnTakenPort: Service {
+    func run() async throws {
+        let server = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        let first = try await server.bind(host: "127.0.0.1", port: 0).get()
+        _ = try await server.bind(host: "127.0.0.1", port: first.localAddress?.port ?? 0).get()
     }
 }
 
