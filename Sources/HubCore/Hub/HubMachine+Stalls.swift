@@ -67,6 +67,7 @@ extension HubMachine {
         return switch child.phase {
         case .queued: "other initializers on its node"
         case .claiming: "the authority"
+        case .waiting where hub.stops[hub.registry.id(of: slot)] != nil: "the next try of its stop"
         case .waiting: child.waitsForOwnership ? "the authority" : "its next try after a failure"
         case .starting: "its state or its initializer"
         case .hidden, .opening, .active, .given: "the end of its move"

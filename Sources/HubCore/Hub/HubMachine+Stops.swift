@@ -182,7 +182,8 @@ extension HubMachine {
             facts.isDecidedHere =
                 hub.drain == nil
                 && (host(of: slot).map { $0 == hub.node } ?? (isHashOwner || decider(ofStop: child) == hub.node))
-            let verdict = hub.shareVerdict(on: slot)
+            // The owner of a listed child waits for this node's record of it, so this node must not wait in turn.
+            let verdict = hosted != nil && hub.registry.isListed(slot) ? .free : hub.shareVerdict(on: slot)
             facts.mayStart = hub.doubt(about: .takingOver) == nil && verdict != .unsettled && verdict != .foreign
         }
         return facts

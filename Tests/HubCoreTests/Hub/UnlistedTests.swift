@@ -100,6 +100,33 @@ struct UnlistedTests {
         #expect(cluster.live.allSatisfy { $0.machine.registry.peek(id) == nil })
     }
 
+    @Test("a host finishes a stop that has failed once, although the id has a new owner", arguments: [false, true])
+    func stopBeforeMove(isAskedFirst: Bool) throws {
+        let (cluster, id) = (cluster(["a", "b"]) { $0.savedKinds = ["cart"] }, id(["c", "b", "a"]))
+        wake(id, from: "a", in: cluster)
+        cluster.run(.seconds(1))
+        var stop = isAskedFirst ? cluster.stop([id], on: "a") : nil
+        cluster.run(.milliseconds(20))
+        cluster.refusingStates = ["c"]
+        cluster.boot("c")
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.milliseconds(300))
+        stop = stop ?? cluster.stop([id], on: "a")
+        cluster.run(.milliseconds(20))
+        let first = cluster["b"].savingStops.popLast()
+        cluster.post(.stopEnded(try #require(first), .stopped, isFinished: false), to: "b")
+
+        cluster.run(.seconds(2)) {
+            for node in cluster.live {
+                guard let instance = node.savingStops.popLast() else { continue }
+                cluster.post(.stopEnded(instance, .stopped, isFinished: true), to: node.name)
+            }
+            return false
+        }
+        #expect(HubCluster.stopped(cluster.answers[try #require(stop)]?[id]))
+        #expect(cluster.hosts(of: id) == [])
+    }
+
     @Test(
         "when its owner changes, an idle one sleeps without being listed, and a busy one moves", .needs(.fullRun),
         arguments: [false, true])
