@@ -22,6 +22,8 @@ let usual: Set<String> = isVendored ? [] : ["Admin", "Etcd"]
 /// A package is fetched only if one of its uses is unconditional or has its trait.
 let admin = isVendored ? nil : TargetDependencyCondition.when(traits: ["Admin"])
 let etcd = isVendored ? nil : TargetDependencyCondition.when(traits: ["Etcd"])
+/// A project that has a copy of this package chooses Hummingbird's traits itself.
+let serverTraits: Set<Package.Dependency.Trait> = isVendored ? [] : [.defaults]
 
 let package = Package(
     name: "swift-process-hub",
@@ -61,7 +63,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: serverTraits),
         .package(url: "https://github.com/apple/swift-http-types", from: "1.4.0"),
         .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.0"),
         // Fetched with the trait SQLite alone.
