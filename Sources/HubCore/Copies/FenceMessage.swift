@@ -50,6 +50,8 @@ package struct FenceCandidate: Equatable, Sendable {
     /// Tells apart the answers to a question that was sent twice.
     package var serial: UInt64
     package var index: Int
+    /// In the answer to a lookup: the member has the state in memory, but not in its directory.
+    package var isUnsaved = false
 
     package init(number: UInt64, serial: UInt64, index: Int) {
         self.number = number

@@ -79,6 +79,8 @@ package enum Recovery: Sendable {
     case keepOwn(Fenced)
     /// The result of a lookup.
     case found(FoundCopy?)
+    /// For readers: too few directories have shown the newest state. Enough of them have `confirmed`, which it follows.
+    case unconfirmed(FoundCopy, confirmed: FoundCopy?)
     /// Try again with an epoch above this one.
     case retry(above: Epoch)
     /// The newest state may be out of reach, so the process must not start.

@@ -88,6 +88,8 @@ package enum DurabilityEvent: Sendable {
     ///
     /// With `orTombstone`, the tombstone of a stopped child is found in place of a state.
     case lookupAsked(Ticket, ChildID, orTombstone: Bool = false)
+    /// A lookup for the child's readers, who must not see what a wake may undo.
+    case eventsAsked(Ticket, ChildID)
     /// Get this node's states to the members that stay. `needsPeers` is `false` if the node leaves.
     case evacuationAsked(Ticket, by: Instant, needsPeers: Bool)
     /// Answered once earlier events have reached the store's queue, and with `awaitsEnded` the last states too.

@@ -116,7 +116,10 @@ extension DurabilityMachine {
         for (question, verdict) in reading.questions {
             let states = verdict.isRefusal ? [] : candidates(for: question, stored: stored[question.child])
             for (index, copy) in states.enumerated() {
-                let candidate = FenceCandidate(number: question.number, serial: serial, index: index)
+                var candidate = FenceCandidate(number: question.number, serial: serial, index: index)
+                if question.epoch == .none, settings.store == .local {
+                    candidate.isUnsaved = stored[question.child]?.point != copy.point
+                }
                 if peer == node {
                     heard(candidate, copy, from: node)
                 } else {

@@ -9,9 +9,9 @@ extension DurabilityMachine {
         open(fence)
     }
 
-    mutating func lookUp(_ child: ChildID, orTombstone: Bool, for ticket: Ticket) {
+    mutating func lookUp(_ child: ChildID, _ wanted: Fence.Wanted, for ticket: Ticket) {
         let activating = Activating(Child(id: child, kind: ""), under: .none)
-        open(Fence(.lookup(ticket, orTombstone: orTombstone), activating, own: nil, at: now))
+        open(Fence(.lookup(ticket, wanted), activating, own: nil, at: now))
     }
 
     @discardableResult
@@ -112,6 +112,7 @@ extension DurabilityMachine {
 
     mutating func heard(_ candidate: FenceCandidate, _ copy: FoundCopy, from peer: NodeName) {
         fences.open[candidate.number]?.add(copy)
+        if !candidate.isUnsaved { fences.open[candidate.number]?.noteSaved(copy, on: peer) }
         fences.open[candidate.number]?.heard(from: peer, candidate.serial) {
             if !$0.states.contains(candidate.index) { $0.states.append(candidate.index) }
         }

@@ -224,10 +224,10 @@ extension DurabilityMachine {
         let choice = StateChoice(
             among: fence.found, own: fence.own, chosen: fence.chosen?.copy,
             answersFromStore: policy.isSynchronous && settings.store == .shared)
-        if case .lookup(let ticket, let orTombstone) = fence.purpose {
+        if case .lookup(let ticket, let wanted) = fence.purpose {
             close(number)
             if choice.winner == nil { vault.dropPossibleForks(of: child.id) }
-            return effects.append(.recovered(ticket, .found(choice.winner ?? (orTombstone ? choice.stop : nil))))
+            return effects.append(.recovered(ticket, find(wanted, choice, in: fence)))
         }
         let isOwn = choice.losers.isEmpty && fence.chosen == nil && choice.winner?.point == fence.own?.point
         let isGuess = silent.count >= wantedCopies(of: child)
@@ -266,6 +266,14 @@ extension DurabilityMachine {
         let isUnbroken = policy.isSynchronous && !policy.isConcurrent && !isGuess && fence.chosen == nil
         finish(
             number, isOwn && fence.own != nil ? .keepOwn(fenced) : .run(choice.winner, isUnbroken: isUnbroken, fenced))
+    }
+
+    private func find(_ wanted: Fence.Wanted, _ choice: StateChoice, in fence: Fence) -> Recovery {
+        switch wanted {
+        case .state: .found(choice.winner)
+        case .stateOrTombstone: .found(choice.winner ?? choice.stop)
+        case .events: stateForReaders(choice, in: fence)
+        }
     }
 
     private mutating func lineage(after choice: StateChoice, _ fence: Fence, silent: Int) -> Lineage {

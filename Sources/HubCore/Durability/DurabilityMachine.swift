@@ -156,7 +156,9 @@ package struct DurabilityMachine: Machine {
         case .described(let descriptions): described(descriptions)
         case .standby(let instance, let report): standby(instance, report)
         case .promotionAsked(let ticket, let child, let isWanted): promote(child, isWanted: isWanted, for: ticket)
-        case .lookupAsked(let ticket, let child, let orTombstone): lookUp(child, orTombstone: orTombstone, for: ticket)
+        case .lookupAsked(let ticket, let child, let orTombstone):
+            lookUp(child, orTombstone ? .stateOrTombstone : .state, for: ticket)
+        case .eventsAsked(let ticket, let child): lookUp(child, .events, for: ticket)
         case .evacuationAsked(let ticket, let end, let needsPeers): evacuate(ticket, by: end, needsPeers: needsPeers)
         case .flushAsked(let ticket, let awaitsEnded):
             if awaitsEnded, !lingering.isEmpty {

@@ -4,7 +4,7 @@
 struct Fence: Sendable {
     enum Purpose: Hashable, Sendable {
         /// Whether the child is asleep. No promise is asked for.
-        case lookup(Ticket, orTombstone: Bool)
+        case lookup(Ticket, Wanted)
         /// An instance waits for its state.
         case recovery(Ticket)
         /// An instance runs, and nothing is saved under its epoch until the fence is decided.
@@ -12,6 +12,9 @@ struct Fence: Sendable {
         /// Members have appeared that the instance's earlier fences did not reach.
         case repeated(FlowID)
     }
+
+    /// What a lookup is for.
+    enum Wanted: Hashable, Sendable { case state, stateOrTombstone, events }
 
     /// An answer that has not arrived whole.
     struct Partial: Equatable, Sendable {
@@ -40,6 +43,8 @@ struct Fence: Sendable {
     var fault: String?
     var partial: [Partial] = []
     var found: [FoundCopy] = []
+    /// The state in each member's directory. Only a lookup of events keeps them.
+    private(set) var saved: [NodeName: FoundCopy] = [:]
     /// The version of the state in a shared store.
     var storedVersion: [UInt8]?
     /// A state that an operator restores.
@@ -93,8 +98,14 @@ struct Fence: Sendable {
         found.append(copy)
     }
 
+    mutating func noteSaved(_ copy: FoundCopy, on node: NodeName) {
+        guard case .lookup(_, .events) = purpose, saved[node].map(copy.isNewer) ?? true else { return }
+        saved[node] = copy
+    }
+
     /// The member's answer no longer counts.
     mutating func forget(_ node: NodeName) {
+        saved[node] = nil
         asked.remove(node)
         answered.remove(node)
         unsure.remove(node)

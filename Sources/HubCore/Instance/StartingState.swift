@@ -56,7 +56,7 @@ package struct StartingState: Sendable {
             (state, self.isUnbroken, self.fenced) = (copy?.state, isUnbroken && own == nil, fenced)
             if let copy { activation = .restored(version: copy.turns, age: copy.age) }
         case .keepOwn(let fenced): self.fenced = fenced
-        case .found: break
+        case .found, .unconfirmed: break
         case .retry(let epoch): return (Self.outranked, epoch)
         case .unreachable(let why): return (why, nil)
         }

@@ -28,8 +28,10 @@ package struct Feed: Sendable {
         case follow(Follow, on: NodeName)
         /// Ask every member, this node too, for the last events of the stopped process.
         case followEverywhere(Follow)
-        /// Read the log of the sleeping process, and report with ``Feed/found(_:for:at:)``.
+        /// Read the log of the sleeping process, and report with ``Feed/found(_:isConfirmed:for:at:)``.
         case lookUp(request: UInt64)
+        /// Wake the process, whose first save settles which of its stored events count.
+        case wake
         /// Read the saved state or tombstone, whether the process runs or not, and report with
         /// ``Feed/copiesHave(_:stop:since:at:)``.
         case askCopies(since: Instant)
@@ -350,10 +352,16 @@ extension Feed {
         for slice in run { take(slice, at: now) }
     }
 
-    /// - Parameter stored: empty if the process does not exist.
-    package mutating func found(_ stored: EventLog, for request: UInt64, at now: Instant) {
+    /// - Parameters:
+    ///   - stored: empty if the process does not exist.
+    ///   - isConfirmed: whether every wake will find its last event. If that is in doubt, the request is repeated.
+    package mutating func found(_ stored: EventLog, isConfirmed: Bool = true, for request: UInt64, at now: Instant) {
         guard request > answered, !isStopped else { return }
         defer { endWaitForStore(at: now) }
+        guard isConfirmed || wasShown(stored.end) else {
+            if source == .store { actions.append(.wake) }
+            return
+        }
         var newest = stored
         // The directories that have the later events may be out of reach.
         if !isStoreShared, isLogStored, let log,
@@ -370,6 +378,12 @@ extension Feed {
         (slice.isFirst, slice.answer) = (true, answer)
         slice.dropsEarlier = true
         take(slice, at: now)
+    }
+
+    /// Whether this feed or one of its readers has had the event, which shows that it was confirmed.
+    private func wasShown(_ event: EventCursor) -> Bool {
+        if case .at? = log?.place(of: event) { return true }
+        return readers.values.contains { $0.cursor == event }
     }
 
     /// The answer to ``Action/askCopies(since:)``.

@@ -63,7 +63,7 @@ extension DurabilityEffect {
         case .wake: .wake
         case .recovered(_, .run): .run
         case .recovered(_, .keepOwn): .keepOwn
-        case .recovered(_, .found): .found
+        case .recovered(_, .found), .recovered(_, .unconfirmed): .found
         case .recovered(_, .retry): .retry
         case .recovered(_, .unreachable): .unreachable
         case .labelled: .labelled

@@ -86,7 +86,8 @@ extension HostedHub {
             case .followEverywhere(let follow):
                 for member in view?.members ?? [] { send(.follow(child, follow), to: member.name) }
             case .askCopies(let since): askCopies(forFeedOf: child, since: since)
-            case .lookUp(let request): ask(.events(child, request: request)) { .lookupAsked($0, child) }
+            case .lookUp(let request): ask(.events(child, request: request)) { .eventsAsked($0, child) }
+            case .wake: if rows[child] == nil { askToWake(child, mayStart: false, calledAt: now) }
             }
         }
     }
@@ -146,12 +147,11 @@ extension HostedHub {
     }
 
     func foundEvents(of child: ChildID, _ request: UInt64, _ recovery: Recovery) {
-        guard case .found(let copy) = recovery else {
+        guard let stored = StoredEvents(recovery) else {
             if mayBeUnlisted(child) { change(feedOf: child) { [now] in $0.endWaitForStore(at: now) } }
             return
         }
-        let log = copy.flatMap { try? RecordContents($0.state).library.events } ?? EventLog()
-        change(feedOf: child) { [now] in $0.found(log, for: request, at: now) }
+        change(feedOf: child) { [now] in $0.found(stored.log, isConfirmed: stored.isConfirmed, for: request, at: now) }
     }
 
     func send(_ message: RecordMessage, to peer: NodeName) {

@@ -5,6 +5,8 @@ package import HubCore
 extension CopyMessage {
     /// The roster in `keeps`, and the flag of a `held` that is not stored.
     private static let extraField: UInt64 = 16
+    /// The flag of a `candidate` that is not saved.
+    private static let unsavedField: UInt64 = 17
 
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.fields { writer throws(WireFault) in
@@ -63,6 +65,7 @@ extension CopyMessage {
             writer.u8(12)
             for number in [candidate.number, candidate.serial, UInt64(candidate.index)] { writer.varint(number) }
             try writer.copy(copy)
+            if candidate.isUnsaved { writer.extensionField(Self.unsavedField, []) }
         case .possibleFork(let child, let copy):
             try writer.child(child, 13)
             try writer.copy(copy)
@@ -134,9 +137,11 @@ extension CopyMessage {
             let serial = try fields.varint()
             self = .answers(try fields.answers(), serial: serial)
         case 12:
-            let candidate = FenceCandidate(
+            var candidate = FenceCandidate(
                 number: try fields.varint(), serial: try fields.varint(), index: Int(clamping: try fields.varint()))
-            self = .candidate(candidate, try fields.copy())
+            let copy = try fields.copy()
+            candidate.isUnsaved = try fields.takesExtensionField(Self.unsavedField)
+            self = .candidate(candidate, copy)
         case 13: self = .possibleFork(try fields.name(), try fields.copy())
         case 14: self = .covered(try fields.name(), try fields.point())
         case 15: self = .asideList(try fields.texts(), discarded: try fields.texts())

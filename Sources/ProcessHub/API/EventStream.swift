@@ -108,7 +108,7 @@ public struct EventStream<Value: Sendable>: AsyncSequence, Sendable {
 }
 
 extension Publishing {
-    /// Subscribes to the process's events. It neither starts nor wakes the process, and does not keep it awake.
+    /// Subscribes to the process's events. It does not start the process, and does not keep it awake.
     ///
     /// - Parameter cursor: the last event that you have; `nil` for those that are published from now on. With
     ///   ``EventCursor/start`` you get all, if the process still keeps its first one.

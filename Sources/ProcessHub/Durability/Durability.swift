@@ -104,6 +104,8 @@ final class Durability: Sendable {
 
     func post(_ event: DurabilityEvent) { driver.post(event) }
 
+    func wake(_ child: ChildID) { state.withLock { $0.wake }?(child) }
+
     /// The hub ends on this node.
     func end() {
         driver.stop()
@@ -350,7 +352,7 @@ extension Durability {
             state.withLock { $0.fences.removeValue(forKey: instance.child) }?.open()
         case .outranked(let instance, let epoch): callbacks.post(.instanceOutranked(instance, by: epoch))
         case .outdated(let instance, let isErased): callbacks.post(.instanceOutdated(instance, isErased: isErased))
-        case .wake(let child): state.withLock { $0.wake }?(child)
+        case .wake(let child): wake(child)
         case .recovered(let ticket, let recovery): answer(ticket, .recovered(recovery))
         case .labelled(let ticket, let state): answer(ticket, .labelled(state))
         case .finished(let ticket, let fault): answer(ticket, .finished(fault))

@@ -64,13 +64,22 @@ extension HubRuntime {
     }
 
     /// Finds a child that readers do not know, for its subscribers. They ask again if `done` is not called.
-    func lookUpEvents(of child: ChildID, done: @escaping @Sendable (Result<SleepingChild?, HubError>) -> Void) {
+    func lookUpEvents(of child: ChildID, done: @escaping @Sendable (Recovery) -> Void) {
         guard storage?.isShared != false || isReunited else { return }
-        lookUp([child]) { _, result in
-            guard case .success(nil) = result, !(self.storage?.isShared == true && self.isOfEntity(child)) else {
+        findSleeperForReaders(child) { result in
+            guard case .found(nil) = result, !(self.storage?.isShared == true && self.isOfEntity(child)) else {
                 return done(result)
             }
-            self.search(child) { if $0 == .absent { self.lookUp([child]) { done($1) } } }
+            self.search(child) { if $0 == .absent { self.findSleeperForReaders(child, done: done) } }
+        }
+    }
+
+    private func findSleeperForReaders(_ child: ChildID, done: @escaping @Sendable (Recovery) -> Void) {
+        guard storage != nil else { return done(.found(nil)) }
+        durability.ask({ .eventsAsked($0, child) }) { answer in
+            // Only the state of a child that may sleep has its specification.
+            if case .found(let copy?) = answer.recovery, copy.child == nil { return done(.found(nil)) }
+            done(answer.recovery)
         }
     }
 }

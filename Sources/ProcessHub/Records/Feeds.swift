@@ -232,12 +232,15 @@ extension Records {
             Task.detached { try? await self.askCopies(for: feed, since: since) }
         case .lookUp(let request):
             // The feed asks again if the lookup fails.
-            callbacks?.lookUp(feed.child) { result in
-                guard
-                    let log = try? result.get().map({ try RecordContents($0.copy.state).library.events }) ?? EventLog()
-                else { return self.change(feed) { $0.feed.endWaitForStore(at: Clock.elapsed()) } }
-                self.change(feed) { $0.feed.found(log, for: request, at: Clock.elapsed()) }
+            callbacks?.lookUp(feed.child) { answer in
+                guard let stored = StoredEvents(answer) else {
+                    return self.change(feed) { $0.feed.endWaitForStore(at: Clock.elapsed()) }
+                }
+                self.change(feed) {
+                    $0.feed.found(stored.log, isConfirmed: stored.isConfirmed, for: request, at: Clock.elapsed())
+                }
             }
+        case .wake: callbacks?.durability.wake(feed.child)
         }
     }
 }

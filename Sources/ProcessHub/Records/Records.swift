@@ -11,7 +11,7 @@ final class Records: Sendable {
     /// What it needs of the rest of the hub.
     struct HubCallbacks {
         let send: @Sendable (RecordMessage, NodeName) -> SendResult
-        let lookUp: @Sendable (ChildID, @escaping @Sendable (Result<SleepingChild?, HubError>) -> Void) -> Void
+        let lookUp: @Sendable (ChildID, @escaping @Sendable (Recovery) -> Void) -> Void
         let mayBeUnlisted: @Sendable (ChildID) -> Bool
         let list: @Sendable (ChildID) -> Void
         /// See ``HubEvent/followed(_:_:)``.

@@ -8,6 +8,9 @@ final class Newcomer {
     private var now = Instant.zero
     private(set) var recoveries: [Recovery] = []
     private(set) var acknowledged: [Ticket] = []
+    /// The states of the child that the nodes have in their stores, and in memory only.
+    var saved: [NodeName: FoundCopy] = [:]
+    var unsaved: [NodeName: FoundCopy] = [:]
     private var turns: UInt64 = 0
     static let activating = Activating(
         Child(id: "c", kind: "k"), under: Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
@@ -49,18 +52,16 @@ final class Newcomer {
         tell(.received(.keeps(["k"], asks: true, roster: news), from: all[sender].name))
     }
 
-    /// The directory is empty, and the members have no states.
     func tell(_ event: DurabilityEvent) {
         var effects: [DurabilityEffect] = []
         machine.handle(event, at: now, into: &effects)
         for effect in effects {
             switch effect {
             case .continueWork: tell(.workContinued)
-            case .store(let ticket, .loadStates): tell(.storeAnswered(ticket, .states([:])))
+            case .store(let ticket, .loadStates):
+                tell(.storeAnswered(ticket, .states(saved["s"].map { ["c": $0] } ?? [:])))
             case .store(let ticket, _): tell(.storeAnswered(ticket, .done))
-            case .send(.fence(let questions, _), let peer):
-                let answers = questions.map { FenceAnswer(number: $0.number, .promised) }
-                tell(.received(.answers(answers, serial: 1), from: peer))
+            case .send(.fence(let questions, _), let peer): answer(questions, as: peer)
             case .recovered(_, let recovery): recoveries.append(recovery)
             case .release(_, let tickets, nil): acknowledged += tickets
             case .snapshot(let flow):
@@ -70,6 +71,17 @@ final class Newcomer {
             default: break
             }
         }
+    }
+
+    private func answer(_ questions: [FenceQuestion], as peer: NodeName) {
+        let copy = unsaved[peer] ?? saved[peer]
+        for question in questions {
+            var candidate = FenceCandidate(number: question.number, serial: 1, index: 0)
+            candidate.isUnsaved = unsaved[peer] != nil
+            if let copy { tell(.received(.candidate(candidate, copy), from: peer)) }
+        }
+        let answers = questions.map { FenceAnswer(number: $0.number, .promised, states: copy == nil ? 0 : 1) }
+        tell(.received(.answers(answers, serial: 1), from: peer))
     }
 
     func call(_ flow: FlowID) {

@@ -109,6 +109,33 @@ struct FeedTests {
         return feed
     }
 
+    @Test("stored events that a wake may undo are held back, and the process is woken")
+    func unconfirmed() throws {
+        var feed = feedWithReader(isStoreShared: false)
+        let longer = log(from: 5, count: 3)
+        feed.slept(at: .zero)
+        feed.found(longer, isConfirmed: false, for: 2, at: .zero)
+        #expect(feed.read(1, at: .zero) == .waits)
+        #expect(feed.takeActions().actions.last == .wake)
+        let later = try #require(feed.wake)
+        feed.timePassed(at: later)
+        #expect(feed.takeActions().actions == [.lookUp(request: 3)])
+        feed.found(longer, for: 3, at: later)
+        #expect(feed.read(1, at: later) == .events(longer.slice(2..<3)))
+    }
+
+    @Test("a reader that has had the last event wakes nothing while a directory is away", arguments: [false, true])
+    func confirmedByReader(resumes: Bool) {
+        let stored = log(from: 5, count: 2)
+        var feed = resumes ? Feed(id: 1, .store) : feedWithReader(isStoreShared: false)
+        if resumes { _ = feed.addReader(after: stored.end, at: .zero) }
+        feed.slept(at: .zero)
+        feed.found(stored, isConfirmed: false, for: 2, at: .zero)
+        let newcomer = feed.addReader(after: .start, at: .zero)
+        #expect(feed.read(newcomer, at: .zero) == .events(stored))
+        #expect(!feed.takeActions().actions.contains(.wake))
+    }
+
     @Test(
         "a reader that finds another history ends if its process was stopped, and has lost events if not",
         arguments: [4, 5] as [UInt64])

@@ -105,6 +105,17 @@ import Testing
         #expect(try HubMessage.decode([UInt8](hex: Self.bytes[place])) == message)
     }
 
+    @Test("a candidate says in its last field that it is not saved", arguments: [false, true])
+    func unsaved(maySleep: Bool) throws {
+        var candidate = FenceCandidate(number: 300, serial: 2, index: 1)
+        candidate.isUnsaved = true
+        var copy = Self.copy(hasLine: true)
+        if maySleep { copy.child = Child(id: "c", kind: "K") }
+        let message = HubMessage.copy(.candidate(candidate, copy))
+        #expect(try HubMessage.decode(message.encoded) == message)
+        #expect(try message.encoded.hex.hasSuffix("1100"))
+    }
+
     @Test("evacuated keepers reach the members, and are not saved")
     func evacuated() throws {
         var roster = Self.roster

@@ -50,6 +50,21 @@ struct SubscriptionTests {
         }
     }
 
+    @Test("with directories, a reader wakes a sleeper only if a copy of its events is away", arguments: [false, true])
+    func missingCopy(isAway: Bool) async throws {
+        try await Keeping.directories.run([Ticker.self]) { cluster in
+            let ticker = try cluster.hub.process("t", as: Ticker.self, orStart: .init(), idle: .seconds(10))
+            for number in 1...2 { try await ticker.tell(number) }
+            #expect(try await ticker.total() == 3)
+            let host = try cluster.host(of: "t")
+            try await cluster.advance(by: .seconds(60))
+            if isAway { try await cluster.crash(host) }
+            #expect(try await ticker.events(after: .start).take(2) == [1, 2])
+            // A repair may have made the second copy already.
+            if !isAway { #expect(cluster.hub.knownChild("t") == nil) }
+        }
+    }
+
     @Test(
         "a reader that was cut off gets what a sleeper published meanwhile",
         arguments: FullRun.cases([Keeping.sharedStore, .directories]))

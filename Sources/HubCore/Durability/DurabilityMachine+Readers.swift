@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Which state of a sleeping process its readers may see.
+//
+// The newest state that a lookup finds may be that of a call which was never answered. If too few stores have it, the
+// next wake can miss it, and would undo its events.
+extension DurabilityMachine {
+    func stateForReaders(_ choice: StateChoice, in fence: Fence) -> Recovery {
+        guard let newest = choice.winner, let kind = newest.child?.kind, settings.kinds[kind]?.isSynchronous != false
+        else { return .found(choice.winner) }
+        switch settings.store {
+        case .none:
+            return .found(newest)
+        case .shared:
+            let saved = fence.found.filter { $0.isErased || $0.version == fence.storedVersion }
+            return .found(StateChoice(among: saved).winner)
+        case .local:
+            let confirmed = fence.lastConfirmed(upTo: newest)
+            return confirmed?.number == newest.number ? .found(newest) : .unconfirmed(newest, confirmed: confirmed)
+        }
+    }
+}
+
+extension Fence {
+    /// The last state of the same epoch that is on as many directories as a reply needs. A directory with a later one
+    /// counts too.
+    fileprivate func lastConfirmed(upTo newest: FoundCopy) -> FoundCopy? {
+        let needed = max(1, Int(newest.point.lineage.copies))
+        let states = saved.values.filter { $0.epoch == newest.epoch }.sorted { $0.number > $1.number }
+        return states.dropFirst(needed - 1).first
+    }
+}
