@@ -18,8 +18,10 @@ struct FailedSendHookTests {
         distributed func post(to other: Courier) async throws { try await send(to: other) { try await $0.refuse() } }
     }
 
-    @Test("it fires once if the sender moves or stops while it runs", arguments: [false, true])
-    func once(stops: Bool) async throws {
+    enum Interruption: CaseIterable { case move, stop, moveAndCrash }
+
+    @Test("it fires again only if a crash has cut it short", arguments: Interruption.allCases)
+    func once(through interruption: Interruption) async throws {
         let (reports, mayReturn) = (Occurrences(), Latch())
         try await withTestCluster(nodes: 2, store: .shared) {
             $0.processes = [Courier.self]
@@ -35,17 +37,22 @@ struct FailedSendHookTests {
             // It returns only when the hook has.
             let passing = Task { while reports.count == 0 { try await cluster.advance(by: .seconds(20)) } }
             try await eventually { reports.count > 0 }
-            if stops {
+            let host = try cluster.host(of: "Courier:a")
+            if interruption == .stop {
                 try await hub.stop("Courier:a")
             } else {
-                let host = try cluster.host(of: "Courier:a")
                 try await hub.move("Courier:a", to: try #require(cluster.nodes.first { $0 != host }))
             }
+            if interruption == .moveAndCrash { try await cluster.crash(host) }
             mayReturn.open()
             try await passing.value
             try await eventually { try await hub.deadLetters().count == 1 }
             try await cluster.advance(by: .seconds(60))
-            #expect(reports.count == 1)
+            if interruption == .moveAndCrash {
+                withKnownIssue("the move has counted the hook as done") { #expect(reports.count == 2) }
+            } else {
+                #expect(reports.count == 1)
+            }
         }
     }
 }
