@@ -139,6 +139,28 @@ extension DurabilityMachine {
         return nodes + placement.draining(lacking, for: child, without: unfit.union(nodes), at: now)
     }
 
+    /// A node that was passed over holds the state again only if too few others can.
+    private func holders(of flow: Flow) -> [NodeName] {
+        let usual = holders(of: flow.child, without: flow.failed)
+        if flow.passedOver.isEmpty { return usual }
+        let others = holders(of: flow.child, without: flow.failed.union(flow.passedOver.map(\.node)))
+        return others.count < usual.count ? usual : others
+    }
+
+    /// Gives the place of a holder that cannot write to another node.
+    ///
+    /// If as many directories fail in a short time as a state has copies, all may be slow. Further nodes are then tried
+    /// only now and then, because each needs the whole state.
+    private mutating func passOver(_ peer: NodeName, _ flow: inout Flow) {
+        guard flow.source.wanted.contains(peer), !flow.passedOver.contains(where: { $0.node == peer }) else { return }
+        if let oldest = flow.passedOver.first, flow.passedOver.count + 1 >= wantedCopies(of: flow.child) {
+            guard oldest.at.duration(to: now) >= Limits.copyResend else { return }
+            flow.passedOver.removeFirst()
+        }
+        flow.passedOver.append((peer, now))
+        chooseHolders(&flow)
+    }
+
     /// How many copies a lineage can count on with these holders beside the host.
     func copies(of child: Child, on holders: [NodeName]) -> Int {
         if settings.store == .shared { return 1 }
@@ -167,7 +189,7 @@ extension DurabilityMachine {
         // This node's own name stands for its store.
         let store = settings.store != .none && flow.policy.hasState ? [node] : []
         flow.source.choose(
-            (flow.isEnded ? [] : holders(of: flow.child, without: flow.failed)) + store,
+            (flow.isEnded ? [] : holders(of: flow)) + store,
             present: placement.present.union([node]), awaited: placement.awaited(at: now))
         guard flow.policy.hasState, let lineage = flow.lineage else { return }
         if !reachesAll(flow.reach) { repeatFence(&flow) }
@@ -205,8 +227,9 @@ extension DurabilityMachine {
 
     mutating func held(_ number: UInt64, under epoch: Epoch, by peer: NodeName, isStored: Bool, _ flow: inout Flow) {
         guard flow.epoch == epoch, flow.latest?.epoch == epoch else { return }
+        if !isStored, !settings.neverGuesses { passOver(peer, &flow) }
         // Otherwise only the next call would show that the holder's directory works again.
-        if !isStored, settings.neverGuesses {
+        if !isStored, settings.neverGuesses || !flow.source.wanted.contains(peer) {
             flow.source.resend(to: peer, at: now)
         } else {
             flow.source.acknowledged(number, by: peer)

@@ -65,6 +65,8 @@ struct Flow: Sendable {
     /// Members that cannot read their directories, and holders that cannot write to them.
     var failed: Set<NodeName> = []
     var unstored: Set<NodeName> = []
+    /// Former holders that could not write, and when another node took the place of each. The latest comes last.
+    var passedOver: [(node: NodeName, at: Instant)] = []
     /// Too few holders are left, and the flow may not go on with fewer.
     var isShort = false
     var expectsSnapshots: Bool

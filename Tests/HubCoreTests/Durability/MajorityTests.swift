@@ -13,6 +13,7 @@ struct MajorityTests {
         var keepers = [Keeper("a", id: 1), Keeper("b", id: 2)]
         var verdicts: [NodeName: FenceAnswer.Verdict] = ["a": .promised, "b": .promised]
         var kinds: [ProcessKind] = ["k"]
+        var fullDisks: Set<NodeName> = []
         var epoch = Newcomer.activating.epoch
         private(set) var holders: [NodeName] = []
         private(set) var recoveries: [Recovery] = []
@@ -100,7 +101,8 @@ struct MajorityTests {
                 tell(.received(.answers(answers, serial: 1), from: peer))
             case .send(.state(let child, let copy), let peer) where verdicts[peer] != nil:
                 holders.append(peer)
-                tell(.received(.held(child, copy.epoch, number: copy.number), from: peer))
+                let isStored = !fullDisks.contains(peer)
+                tell(.received(.held(child, copy.epoch, number: copy.number, isStored: isStored), from: peer))
             case .outranked:
                 epoch = Epoch(Stamp(time: epoch.stamp.time + 1, incarnation: epoch.stamp.incarnation))
                 tell(.renewed(1, epoch))
@@ -185,6 +187,21 @@ struct MajorityTests {
         #expect(!host.call())
         host.wait(host.machine.settings.formerMembersTime)
         #expect(host.call())
+    }
+
+    @Test("a holder that cannot write is replaced, and a reply has one copy only if no other node can")
+    func fullDisks() {
+        let host = Host(store: .local, size: 1)
+        host.begin()
+        let steps: [(full: Set<NodeName>, copies: UInt16)] = [
+            (["a"], 2), (["b"], 2), (["a"], 2), (["a", "b"], 1), (["b"], 2), (["a", "b"], 1), (["a"], 2),
+        ]
+        for (full, copies) in steps {
+            host.fullDisks = full
+            #expect(host.call())
+            #expect(host.machine.flows[1]?.lineage?.id.copies == copies, "\(full)")
+            #expect(host.holders.contains { !full.contains($0) } == (copies == 2), "\(full)")
+        }
     }
 
     @Test("a process whose holders cannot read their directories sleeps late, and a repair follows")
