@@ -2,7 +2,7 @@
 
 /// Why a child is stopped, which decides what ends and what is erased.
 package enum StopReason: Equatable, Sendable {
-    /// A user's operation. It ends every instance and erases every state.
+    /// A user's operation. It ends the instances of all earlier starts, and erases their states.
     case requested(RequestID)
     /// A node gave the child up, with the same effect: it is temporary and its host is lost, or no longer declared.
     case abandoned

@@ -28,4 +28,6 @@ package struct StopScope: Equatable, Sendable {
 extension Stamp {
     /// The stamp of an erasure that is limited to the epochs up to this time.
     package init(erasingUpTo time: UInt64) { self.init(time: time, incarnation: Incarnation(rawValue: .max)) }
+
+    var isLimitedErasure: Bool { self == Stamp(erasingUpTo: time) }
 }

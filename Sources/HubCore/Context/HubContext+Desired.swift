@@ -45,7 +45,7 @@ extension HubContext {
     func renewStopsLater() -> Instant { now.advanced(by: settings.registry.tombstoneLifetime / 4) }
 
     /// Rewrites the tombstones of declared children before they expire. They are backdated, so a start that has not
-    /// reached this node still wins.
+    /// reached this node still wins, and keeps its state.
     mutating func renewStops() {
         due.add(.declared, at: renewStopsLater())
         guard acts else { return }
@@ -56,7 +56,7 @@ extension HubContext {
                 reason.operation != nil,
                 present - min(present, registry.since(of: slot).time) >= Self.stampTime(lifetime / 2)
             else { continue }
-            let since = Stamp(time: present - Self.stampTime(lifetime / 8), incarnation: incarnation)
+            let since = Stamp(erasingUpTo: present - Self.stampTime(lifetime / 8))
             _ = registry.setStopped(child, because: reason, since: since, at: now, into: &step.actions)
         }
     }

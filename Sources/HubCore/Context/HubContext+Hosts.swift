@@ -33,7 +33,9 @@ extension HubContext {
         var stop = StoppedChild(registry.id(of: slot), at: registry.stamp(of: slot), kind: nil)
         switch reason {
         case .sleep: return .sleeps
-        case .requested, .abandoned: return .stopped(stop)
+        case .requested, .abandoned:
+            stop.stamp = registry.erasure(of: slot)
+            return .stopped(stop)
         case .ended(let scope), .neverRan(let scope), .takenBack(let scope, _):
             stop.stamp = Stamp(erasingUpTo: scope.states)
             // Readers have forgotten the kind if the scope was widened.

@@ -6,6 +6,17 @@ extension HubContext {
         stopDesiring(of: child.slot.slot, because: sleeps ? .sleep : .ended(scope(ending: child)))
     }
 
+    /// Writes the tombstone of a stop that an instance has saved. This node may have been paused since, so the
+    /// tombstone erases nothing that is later than both that instance and the request.
+    ///
+    /// - Parameter scope: that instance, and those before it.
+    mutating func finishStop(of slot: Slot, _ cause: StopMachine.Cause?, _ scope: StopScope, askedAt: Stamp = .zero) {
+        let reason = StopMachine.reason(for: cause, scope, sharesStore: settings.sharesStore)
+        guard reason.scope == nil else { return stopDesiring(of: slot, because: reason, askedAt: askedAt) }
+        let last = max(scope.states, askedAt.time, registry.since(of: slot).time)
+        stopDesiring(of: slot, because: reason, askedAt: Stamp(erasingUpTo: last))
+    }
+
     /// Whether a stop is saved with the child's state. A sleeper, or a kind that this node does not know, may have one.
     ///
     /// A restore discards what a process owes.

@@ -42,10 +42,7 @@ extension HubMachine {
             !request.work.isUndo, hub.savesStop(of: item.child, slot)
         {
             // A successor may have found the stop entry of this very stop.
-            let sharesStore = hub.settings.sharesStore
-            hub.stopDesiring(
-                of: slot,
-                because: StopMachine.reason(for: .requested(request.operation), scope, sharesStore: sharesStore))
+            hub.finishStop(of: slot, .requested(request.operation), scope)
             return watchStop(slot, place)
         }
         // A sleeping child has a state to erase. Its record, if any, is that of its sleep or of an earlier stop.
@@ -100,6 +97,8 @@ extension HubMachine {
     ) {
         let slot = hub.registry.slot(of: child)
         if !keepsState, hub.savesStop(of: child, slot) { return saveStop(of: child, request, place) }
+        // A restore may have ended while its request lay in this node. The tombstone would erase what it has restored.
+        if !request.work.isUndo, hub.restore.phase(of: child) == .closed, returnsIfOld(request, place) { return }
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
         let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
@@ -205,8 +204,7 @@ extension HubMachine {
         let isRelisted = !hosts.isEmpty && hosts.allSatisfy { $0.epoch.stamp.time <= scope.states }
         if hub.registry.desired(of: slot) == .running, isRelisted || stop?.ends(startOf: starter, since: since) != false
         {
-            let reason = StopMachine.reason(for: stop?.cause, scope, sharesStore: hub.settings.sharesStore)
-            hub.stopDesiring(of: slot, because: reason, askedAt: stop?.askedAt ?? .zero)
+            hub.finishStop(of: slot, stop?.cause, scope, askedAt: stop?.askedAt ?? .zero)
         } else {
             hub.step.announce(.erased(StoppedChild(instance.child, at: Stamp(erasingUpTo: scope.states), kind: nil)))
         }

@@ -87,6 +87,6 @@ extension StartOrder {
 extension Lineage {
     fileprivate func isErased(since start: Stamp?) -> Bool {
         guard let start, let stop = lastStop else { return false }
-        return stop == Stamp(erasingUpTo: stop.time) && stop >= start
+        return stop.isLimitedErasure && stop >= start
     }
 }

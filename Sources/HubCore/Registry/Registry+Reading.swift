@@ -88,8 +88,17 @@ extension Registry {
         switch history(of: slot) {
         case .scope(let scope): scope.states
         case .restarted(let erased), .changed(_, let erased): erased
-        case nil: desired(of: slot) == .stopped && !isAsleep(slot) ? stamp(of: slot).time : 0
+        case nil: desired(of: slot) == .stopped && !isAsleep(slot) ? erasure(of: slot).time : 0
         }
+    }
+
+    /// Up to where a tombstone without a scope erases states.
+    ///
+    /// A tombstone may be written long after its stop, when a later start already has a state. Its `since` is then a
+    /// limited erasure, so that it erases the starts that it wins against, and no others.
+    func erasure(of slot: Slot) -> Stamp {
+        let since = since(of: slot)
+        return since.isLimitedErasure ? since : stamp(of: slot)
     }
 
     /// The `since` for a start or stop decided now: the request's stamp if the decision is late, otherwise `nil`.

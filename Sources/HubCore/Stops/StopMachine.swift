@@ -11,6 +11,7 @@ internal import DequeModule
 // 3. The instance gives its heir what that state owes. The state never changes again, and the heir ignores what it has
 //    already, so this step may be repeated on any node.
 // 4. The host writes the tombstone. In a shared store it erases the states up to that instance's epoch, and no later.
+//    Replicas and directories are erased up to the request, if that is later.
 //
 // A *state-only instance* does steps 2 and 3 in place of the process. It reads the saved state under a fence of its own,
 // and runs none of the process's code. One is started for a process that sleeps, has failed or hangs, and whenever a
@@ -172,7 +173,7 @@ struct StopMachine: Equatable, Sendable {
     ///
     /// A fence in a shared store has kept out every other instance, so the tombstone erases no later state: that belongs
     /// to a later process of the id. Without such a store, a stop from outside also erases what the other side of a
-    /// partition has saved.
+    /// partition had started by the time of the request.
     ///
     /// - Parameters:
     ///   - cause: `nil` if the process has stopped itself, or a start has found the stop entry.

@@ -48,6 +48,19 @@ struct DeclaredTests {
         #expect(cluster.faults == [])
     }
 
+    @Test("the renewal of a stop erases no state of a start that has just been made elsewhere")
+    func renewedStop() throws {
+        let child = Child(id: "x", kind: "ok")
+        let cluster = cluster(child)
+        cluster.stop([child.id], on: "b")
+        cluster.run(.seconds(2))
+        let first = try #require(cluster["a"].erased[child.id])
+        try #require(cluster.run(.seconds(40)) { cluster["a"].erased[child.id] != first })
+        let erased = try #require(cluster["a"].erased[child.id])
+        let secondAgo = (cluster.now.wallMilliseconds - 1_000) << 16
+        #expect(first < erased && erased.time < secondAgo)
+    }
+
     @Test("a higher revision from any node replaces the running instance, and a lower one does not")
     func revised() {
         var child = Child(id: "x", kind: "ok")
