@@ -138,8 +138,11 @@ extension DurabilityMachine {
 
     private mutating func begin(_ pass: Repair.Pass) {
         repair.pass = pass
-        // The state of a child that does not sleep is copied by its instance.
-        guard hasSleepers, homes(besides: []).hasPeers || pass.needsPeers else { return endPass() }
+        // The state of a child that does not sleep is copied by its instance. A node that leaves cannot rely on that,
+        // because the instance's host may fail first.
+        guard hasSleepers || pass.ticket != nil, homes(besides: []).hasPeers || pass.needsPeers else {
+            return endPass()
+        }
         readPage()
     }
 
