@@ -125,11 +125,14 @@ extension HostedHub {
     }
 
     /// Handles wakes that have stopped waiting for members to say what they run in a hash range that this node took
-    /// over. That is a violation if all nodes were in contact, because the timeout would hide a deadlock.
+    /// over. That is a violation if all nodes were in contact, because the timeout would hide a deadlock. A node that
+    /// has crashed is silent for as long as it stays a member.
     func checkSilence(of members: [NodeName]) {
         let began = world.now - Time(Limits.hashRangeRepeat * Limits.hashRangeRepeats)
         guard let contact = world.liveness?.contactFrom, contact < began else { return }
-        complain(.stalled, "wakes go on without the shares of \(members), and no node is silent")
+        let running = Set(world.hubs(of: id).map(\.node.incarnation))
+        let living = members.filter { view?[$0].map { running.contains($0.incarnation) } ?? true }
+        if !living.isEmpty { complain(.stalled, "wakes go on without the shares of \(living), and no node is silent") }
     }
 
     /// Checks that a user's call was answered in time, unless a fault excuses it.
