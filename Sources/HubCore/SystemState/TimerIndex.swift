@@ -25,6 +25,13 @@ package struct TimerIndexEntry: Hashable, Sendable {
     /// The first millisecond that is not before `due`.
     package static func time(of due: WallTime) -> UInt64 { (UInt64(max(0, due)) + 999_999) / 1_000_000 }
 
+    /// Turns a time that is long past into 0. Sweeps of a cluttered index skip old times, but never that one.
+    ///
+    /// - Parameter now: milliseconds since 1970.
+    package func keptInSight(at now: UInt64) -> TimerIndexEntry {
+        time + Limits.sweptAgainMilliseconds / 2 < now ? TimerIndexEntry(child, time: 0, version: version) : self
+    }
+
     /// The entry to write for a running instance. If the time is near, the instance stays awake and fires the timer
     /// itself. The entry then gets a time that the polls have already passed, so that only a sweep visits it, together
     /// with many others.

@@ -394,7 +394,8 @@ extension StorePlan {
         {
             return new.timerEntry = (timerEntry.time, time)
         }
-        let written = keepsOrder ? timerEntry.forSweeps(at: wall) : timerEntry
+        let visible = timerEntry.keptInSight(at: TimerIndexEntry.time(of: wall))
+        let written = keepsOrder ? visible.forSweeps(at: wall) : visible
         new.timerEntry = (timerEntry.time, written.time)
         let write = StoredForm.write(written)
         if keepsOrder {
@@ -482,7 +483,7 @@ extension StorePlan {
         var row = TransactionRow(child, version: copy.version, value: value)
         row.fields = copy.state.fields
         row.history = history
-        row.due = StoredForm.timerEntry(for: copy, of: child)?.time
+        row.due = StoredForm.timerEntry(for: copy, of: child)?.keptInSight(at: now).time
         return row
     }
 }

@@ -52,6 +52,21 @@ struct TimerIndexEntryTests {
         #expect(times == [0, 120_000, 120_000, 127_001])
     }
 
+    @Test("sweeps of a cluttered index visit an entry that is written for a time long past")
+    func past() {
+        var index = TimerIndex()
+        var pass = TimerIndex.Pass()
+        pass.tombstones = Limits.sweptTombstones + 1
+        let wall = WallTime(0).later(by: .seconds(900))
+        _ = index.didSweep(index.sweep(at: wall), pass, took: .zero)
+        let times = index.sweep(at: wall)
+        #expect(!times.contains(1) && TimerIndex.immediate(besides: times) == 0...0)
+        for due in stride(from: UInt64(1), through: 900_000, by: 7_001) {
+            let time = TimerIndexEntry("a", time: due, version: []).keptInSight(at: 900_000).time
+            #expect(time == 0 || (time == due && times.contains(time)))
+        }
+    }
+
     @Test("each time has one reader, and many nodes sweep in turn", arguments: [1, 3, 24])
     func shares(count: Int) {
         let members = (0..<count).map { Member(name: NodeName("n\($0)"), incarnation: Incarnation(rawValue: 1)) }
