@@ -30,6 +30,9 @@
             try await send(to: context.hub[Till.self, other]) { [state] in try await $0.add(state) }
             context.stop()
         }
+
+        /// Stops itself as an outside caller would, which returns before the stop is saved.
+        distributed func remove() async throws { try await context.hub.stop(id.child) }
     }
 
     // The setup of "Going to production".
@@ -113,6 +116,20 @@
                 try await eventually { (try? cluster.host(of: "Till:0")) == host }
                 #expect(try await tills[0].sum == 3)
                 #expect(try cluster.nodes.allSatisfy { try cluster.hub(on: $0).forkedStates().isEmpty })
+            }
+        }
+
+        @Test("a node that loses the database hands over a stop that it has answered", .live)
+        func steppingAsideWithStop() async throws {
+            try await runTills { cluster in
+                let till = cluster.hub[Till.self, "till"]
+                try await till.add(5)
+                let host = try cluster.host(of: "Till:till")
+                try await cluster.setStore(.unavailable, on: host)
+                _ = try? await till.remove()
+                try await eventually { try cluster.hub(on: host).hasSteppedAside }
+                let other = try cluster.hub(on: try #require(cluster.nodes.first { $0 != host }))
+                try await eventually { (try? await other[Till.self, "till"].sum) == 0 }
             }
         }
     }

@@ -42,8 +42,9 @@ extension Hosting {
         case .later, .no: return .declined(child, epoch)
         }
         guard makesFirst, let slot = hub.registry.slot(of: child), children.index(of: slot) == nil else {
-            if let index = arrivals.firstIndex(where: { $0.epoch == epoch && $0.ownsState != true }) {
-                arrivals[index].ownsState = offer.ownsState
+            if let index = arrivals.firstIndex(where: { $0.epoch == epoch }) {
+                if arrivals[index].ownsState != true { arrivals[index].ownsState = offer.ownsState }
+                arrivals[index].stop = offer.stop
             }
             return .accepted(child, epoch, isMade: false)
         }

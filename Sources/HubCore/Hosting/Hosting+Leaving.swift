@@ -100,9 +100,11 @@ extension Hosting {
             return put(off: index, for: wait, &hub)
         }
         let epoch = hub.registry.mintEpoch(at: hub.now)
-        let manner = kept == nil ? self.manner(of: child, plan, &hub) : .handover
+        // The target finishes a stop from the saved state.
+        let isStopping = hub.stops[id] != nil && child.phase != .active
+        let manner = isStopping ? .cold : kept == nil ? self.manner(of: child, plan, &hub) : .handover
         hub.step.announce(.redistributed(id, to: target))
-        var kept = kept ?? child.state?.state
+        var kept = isStopping ? nil : kept ?? child.state?.state
         // The child may have run elsewhere while this node counted as dead.
         if child.epoch.stamp < hub.incarnationBegan { kept?.isReoffered = true }
         var move = MoveSource(to: target, under: epoch, manner, tried: tried, kept: kept, at: hub.now)
@@ -118,8 +120,9 @@ extension Hosting {
         guard let child = children[index], let move = child.leaving else { return }
         let id = hub.registry.id(of: child.slot.slot)
         let makesFirst = move.manner != .cold || move.isCommitted
-        hub.step.send(
-            .move(.offered(id, move.epoch, makesFirst: makesFirst, ownsState: child.ownsState)), to: move.target)
+        let stop = makesFirst ? nil : hub.stops[id]?.handed
+        let offer = MoveMessage.offered(id, move.epoch, makesFirst: makesFirst, ownsState: child.ownsState, stop: stop)
+        hub.step.send(.move(offer), to: move.target)
     }
 
     /// Resends an accepted offer if ``HostedChild/ownsState`` has become true since, so that the target learns of it.

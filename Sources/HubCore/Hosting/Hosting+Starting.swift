@@ -20,6 +20,11 @@ extension Hosting {
         child.isUnfenced = cause != .move
         if cause == .start { withhold(slot, &hub) }
         if cause == .failover { hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node)) }
+        if let stop = arrival?.stop {
+            let starter = hub.registry.starter(of: slot)
+            hub.stops.adopt(
+                stop, of: hub.registry.id(of: slot), startedBy: starter, since: hub.registry.since(of: slot))
+        }
         host(child, slot, ownsState: arrival?.ownsState, &hub)
     }
 

@@ -62,6 +62,7 @@ struct ExpectedChild: Equatable, Sendable {
     var epoch: Epoch
     var until: Instant
     var ownsState: Bool?
+    var stop: HandedStop?
 }
 
 /// A child that another node offers.
@@ -73,6 +74,7 @@ struct WaitingOffer: Equatable, Sendable {
     var makesFirst: Bool
     /// The source's ``HostedChild/ownsState``, if it was sent.
     var ownsState: Bool?
+    var stop: HandedStop?
     var source: NodeName
     var incarnation: Incarnation
 }

@@ -112,11 +112,11 @@ extension HubMachine {
     /// Handles a peer's message about a move, or the state of a duplicate instance.
     mutating func heard(_ message: MoveMessage, from peer: NodeName, _ incarnation: Incarnation) {
         switch message {
-        case .offered(let child, let epoch, let makesFirst, let ownsState):
+        case .offered(let child, let epoch, let makesFirst, let ownsState, let stop):
             guard hub.registry.observe(epoch.stamp, from: peer, at: hub.now, into: &hub.step.actions) else { return }
             consider(
                 WaitingOffer(
-                    child: child, epoch: epoch, makesFirst: makesFirst, ownsState: ownsState, source: peer,
+                    child: child, epoch: epoch, makesFirst: makesFirst, ownsState: ownsState, stop: stop, source: peer,
                     incarnation: incarnation))
         case .accepted(let child, let epoch, let isMade):
             hosting.accepted(child, epoch, by: peer, isMade: isMade, &hub)

@@ -210,6 +210,7 @@ extension HubMachine {
             facts.mayStart = hub.doubt(about: .takingOver) == nil && verdict != .unsettled && verdict != .foreign
         }
         facts.isEvacuating = hub.isEvacuating && (facts.instance != .running || isStoreAway || hub.isAuthorityLost)
+        facts.isMovable = hosted != nil && !hub.registry.exposure(of: slot).isSpeculative
         return facts
     }
 

@@ -27,6 +27,7 @@ package struct HandedState: Hashable, Sendable {
     struct Extras: Hashable, Sendable {
         var appended = AppendedBytes()
         var due: Int64?
+        var workDigest: UInt64?
         var initialTimers: [String] = []
         var isJournal = false
         var continues: JournalPosition?
@@ -49,6 +50,12 @@ package struct HandedState: Hashable, Sendable {
     package var due: Int64? {
         get { extras.first?.due }
         set { if newValue != due { extra.due = newValue } }
+    }
+
+    /// See ``Scheduler/workDigest``.
+    package var workDigest: UInt64? {
+        get { extras.first?.workDigest }
+        set { if newValue != workDigest { extra.workDigest = newValue } }
     }
 
     /// The names of the timers that the process's initializer has set, in this or an earlier instance.

@@ -7,8 +7,8 @@
 package enum MoveMessage: Hashable, Sendable {
     /// Offers a child. With `makesFirst`, the target creates a *hidden* instance, which takes no calls, while the
     /// source still serves. `ownsState` says whether a rollback of the child's start erases its state; older versions
-    /// send `nil`.
-    case offered(ChildID, Epoch, makesFirst: Bool, ownsState: Bool? = nil)
+    /// send `nil`. With a `stop`, the target finishes that stop, and runs none of the child's code.
+    case offered(ChildID, Epoch, makesFirst: Bool, ownsState: Bool? = nil, stop: HandedStop? = nil)
     /// The target is in service, knows the kind and has reserved capacity. `isMade`: the hidden instance is ready.
     case accepted(ChildID, Epoch, isMade: Bool)
     /// Either side rejects or aborts the move. This epoch never runs.

@@ -20,10 +20,12 @@ internal import DequeModule
 // instances, and runs none of the process's code. One is started for a process that sleeps, has failed or hangs, and
 // whenever a start finds the stop entry. It drops unsaved changes and damaged states, and logs that. At most
 // `Limits.parallelStops` are started at a time, so that outbox drainers can still start.
+//
+// A node that cannot save gives up a stop whose caller will repeat the request. Any other stop moves with its child.
 
-/// The stops that this node has been asked for and has not finished.
-struct StopMachine: Equatable, Sendable {
-    enum Cause: Equatable, Sendable {
+/// A stop that is not saved yet, as a move's source passes it to the target.
+package struct HandedStop: Hashable, Sendable {
+    package enum Cause: Hashable, Sendable {
         case requested(RequestID)
         case rollback(start: RequestID)
         /// The child is temporary and has lost its host, or is no longer declared.
@@ -31,6 +33,22 @@ struct StopMachine: Equatable, Sendable {
         /// The child is temporary and has failed.
         case failed
     }
+
+    package let cause: Cause
+    /// The operation that started the child.
+    package let starter: RequestID
+    package let askedAt: Stamp
+
+    package init(_ cause: Cause, starter: RequestID, askedAt: Stamp) {
+        self.cause = cause
+        self.starter = starter
+        self.askedAt = askedAt
+    }
+}
+
+/// The stops that this node has been asked for and has not finished.
+struct StopMachine: Equatable, Sendable {
+    typealias Cause = HandedStop.Cause
 
     /// An operation that waits for a stop.
     struct Asker: Equatable, Sendable {
@@ -56,6 +74,8 @@ struct StopMachine: Equatable, Sendable {
         /// Whether the process's idempotency keys go to its outbox drainer.
         var leavesKeys: Bool { askers.contains(where: \.request.leavesKeys) }
 
+        var handed: HandedStop { HandedStop(cause, starter: starter, askedAt: askedAt) }
+
         /// Returns whether this stop applies to the start that `starter` made at `since`.
         func ends(startOf starter: RequestID, since: Stamp) -> Bool { starter == self.starter || since <= askedAt }
     }
@@ -80,6 +100,8 @@ struct StopMachine: Equatable, Sendable {
         var start: (starter: RequestID, since: Stamp)?
         /// This node cannot save, and hands its children to members that can.
         var isEvacuating = false
+        /// The child has an entry here that a move could take away.
+        var isMovable = false
         /// Requests for the stop still come to this node.
         var isDecidedHere = true
         /// Whether a state-only instance may start, because no other node can be running the child.
@@ -89,7 +111,7 @@ struct StopMachine: Equatable, Sendable {
     enum Step: Equatable {
         /// Check again when the child changes, and at this time.
         case wait(until: Instant?)
-        /// Let the reconciler go on with the move.
+        /// Let the reconciler begin or continue a move.
         case reconcile
         case endInstance
         case startStateOnly
@@ -113,6 +135,13 @@ struct StopMachine: Equatable, Sendable {
     /// Begins a stop that the hub has decided by itself.
     mutating func begin(_ child: ChildID, _ cause: Cause, starter: RequestID) {
         if stops[child] == nil { stops[child] = Stop(cause: cause, starter: starter) }
+    }
+
+    /// Takes over the stop of a child that has moved here, unless the child has been started anew since.
+    mutating func adopt(_ handed: HandedStop, of child: ChildID, startedBy starter: RequestID, since: Stamp) {
+        let stop = Stop(cause: handed.cause, starter: handed.starter, askedAt: handed.askedAt)
+        guard stop.ends(startOf: starter, since: since) else { return }
+        stops[child, default: stop].wantedUntil = nil
     }
 
     /// Begins a stop for an operation, or adds the operation to the stop that is under way.
@@ -155,9 +184,11 @@ struct StopMachine: Equatable, Sendable {
         switch facts.instance {
         case .running: return .endInstance
         case .arriving: return .reconcile
+        case .queued where facts.isEvacuating: return .reconcile
         case .queued, .stopping: return .wait(until: stop.wantedUntil)
         case .none: stateOnlyChildren.remove(child)
         }
+        if facts.isEvacuating, facts.isMovable { return .reconcile }
         guard facts.isDecidedHere else { return .giveUp }
         guard facts.mayStart, stop.nextTry <= now else { return .wait(until: now.advanced(by: Limits.stopRetry)) }
         guard stateOnlyChildren.count < Limits.parallelStops else {

@@ -272,6 +272,12 @@ extension Scheduler {
         return [nextTimer, dueOfSends].compactMap(\.self).min()
     }
 
+    /// Stands for the pending sends and activities and the next timer, whatever has become of their attempts. `nil`
+    /// without an activity: only that keeps a process due for long without a save.
+    package var workDigest: UInt64? {
+        state.activityCount == 0 ? nil : state.sendDigest &+ UInt64(truncatingIfNeeded: nextTimer ?? 0)
+    }
+
     /// Returns whether the process has no work that keeps it awake.
     ///
     /// - Parameter isStored: whether a store would wake it.

@@ -122,6 +122,9 @@ package struct SendID: Hashable, Comparable, Sendable {
         (left.producer, left.number) < (right.producer, right.number)
     }
 
+    /// A hash that is the same on every node.
+    var stableHash: UInt64 { Mix.finish(Mix.finish(producer.time ^ producer.incarnation.rawValue) &+ number) }
+
     package var text: String {
         [producer.time, producer.incarnation.rawValue, number].map { String($0, radix: 36) }.joined(separator: "-")
     }
@@ -323,6 +326,8 @@ package struct SystemState: Equatable, Sendable {
     /// How many of the sends are activities.
     package private(set) var activityCount = 0
     private(set) var sendBytes = 0
+    /// The XOR of the hashes of all sends' ids.
+    private(set) var sendDigest: UInt64 = 0
     package private(set) var endedSends: [EndedSend.Key: EndedSend] = [:]
     /// The receipts: for each sending instance, the last of its sends that has run here.
     package private(set) var received: [Stamp: Receipt] = [:]
@@ -373,6 +378,7 @@ package struct SystemState: Equatable, Sendable {
             sends[send.receiver, default: []].append(send)
             sendCount = sendCount + 1
             sendBytes = sendBytes + send.byteCount
+            sendDigest ^= send.id.stableHash
             if send.isActivity { activityCount += 1 }
             if send.isFailing { updateFailure(of: send.receiver) }
         case .digests(let added, let dropped, let horizon): digests.apply(added, dropped: dropped, horizon: horizon)
@@ -387,6 +393,7 @@ package struct SystemState: Equatable, Sendable {
             if sends[receiver]?.isEmpty == true { sends[receiver] = nil }
             sendCount = sendCount - 1
             sendBytes = sendBytes - send.byteCount
+            sendDigest ^= send.id.stableHash
             if send.isActivity { activityCount -= 1 }
             updateFailure(of: receiver)
         case .sendEnded(let ended): endedSends[ended.key] = ended

@@ -16,7 +16,7 @@ extension HubMessage: Described {
         switch self {
         case .registry(let message): message.body.described()
         case .operation(let message): message.described()
-        case .move(.offered(let child, let epoch, let makesFirst, _)):
+        case .move(.offered(let child, let epoch, let makesFirst, _, _)):
             (.offered, .shown("offered \(child) \(epoch)\(makesFirst ? ", to be made first" : "")"))
         case .move(.accepted(let child, let epoch, let isMade)):
             (.accepted, .shown("accepted \(child) \(epoch)\(isMade ? ", made" : "")"))

@@ -15,14 +15,17 @@ private enum Tag: UInt8 {
     case accepted = 1
     case declined = 2
     case state = 3
+    /// An offer with a stop. An older node must ignore all of it, because it would run the child.
+    case offeredToStop = 4
 }
 
 extension MoveMessage {
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.fields { writer throws(WireFault) in
             switch self {
-            case .offered(let child, let epoch, let makesFirst, let ownsState):
-                try writer.move(.offered, child, epoch)
+            case .offered(let child, let epoch, let makesFirst, let ownsState, let stop):
+                try writer.move(stop == nil ? .offered : .offeredToStop, child, epoch)
+                if let stop { writer.handedStop(stop) }
                 if makesFirst { writer.extensionField(Self.hiddenField, []) }
                 if let ownsState { writer.extensionField(Self.ownsStateField, [ownsState ? 1 : 0]) }
             case .accepted(let child, let epoch, let isMade):
@@ -42,11 +45,12 @@ extension MoveMessage {
         guard let tag = Tag(rawValue: try fields.u8()) else { return nil }
         let (child, epoch): (ChildID, Epoch) = (try fields.name(), try fields.epoch())
         switch tag {
-        case .offered:
+        case .offered, .offeredToStop:
+            let stop = tag == .offeredToStop ? try fields.handedStop() : nil
             let makesFirst = try fields.takesExtensionField(Self.hiddenField)
             var field = try fields.extensionField(Self.ownsStateField)
             let owns = try field?.u8()
-            self = .offered(child, epoch, makesFirst: makesFirst, ownsState: owns.map { $0 != 0 })
+            self = .offered(child, epoch, makesFirst: makesFirst, ownsState: owns.map { $0 != 0 }, stop: stop)
         case .accepted: self = .accepted(child, epoch, isMade: try fields.takesExtensionField(Self.hiddenField))
         case .declined: self = .declined(child, epoch)
         case .state: self = .state(child, epoch, try HandedState(from: &fields))
@@ -86,11 +90,13 @@ extension HandedState {
             }
             if isJournal { writer.extensionField(Self.journalField, []) }
             if let continues { try writer.extensionField(Self.continuesField) { $0.position(continues) } }
-            guard let history else { return }
-            try writer.extensionField(Self.historyField) { field throws(WireFault) in
-                field.prefixed(history.end)
-                field.historyRecords(history.unsaved)
+            if let history {
+                try writer.extensionField(Self.historyField) { field throws(WireFault) in
+                    field.prefixed(history.end)
+                    field.historyRecords(history.unsaved)
+                }
             }
+            if let workDigest { try writer.extensionField(Self.workDigestField) { $0.u64(workDigest) } }
         }
     }
 
@@ -103,6 +109,7 @@ extension HandedState {
     private static let journalField: UInt64 = 21
     private static let continuesField: UInt64 = 22
     private static let historyField: UInt64 = 23
+    private static let workDigestField: UInt64 = 24
 
     init(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
@@ -127,6 +134,7 @@ extension HandedState {
         if var field = try fields.extensionField(Self.historyField) {
             history = HistoryTail(end: Array(try field.prefixed()), unsaved: try field.historyRecords())
         }
+        if var field = try fields.extensionField(Self.workDigestField) { workDigest = try field.u64() }
         try fields.skipExtensionFields()
     }
 }
@@ -138,7 +146,30 @@ private enum ReplyTag: UInt8 {
     case failure = 2
 }
 
+/// The first byte of a `HandedStop`. The numbers never change.
+private enum CauseTag: UInt8 {
+    case requested = 0
+    case rollback = 1
+    case abandoned = 2
+    case failed = 3
+}
+
 extension ByteWriter {
+    fileprivate mutating func handedStop(_ stop: HandedStop) {
+        switch stop.cause {
+        case .requested(let operation):
+            u8(CauseTag.requested.rawValue)
+            request(operation)
+        case .rollback(let start):
+            u8(CauseTag.rollback.rawValue)
+            request(start)
+        case .abandoned: u8(CauseTag.abandoned.rawValue)
+        case .failed: u8(CauseTag.failed.rawValue)
+        }
+        request(stop.starter)
+        stamp(stop.askedAt)
+    }
+
     fileprivate mutating func move(_ tag: Tag, _ child: ChildID, _ epoch: Epoch) throws(WireFault) {
         u8(tag.rawValue)
         try name(child)
@@ -162,6 +193,17 @@ extension ByteWriter {
 }
 
 extension ByteReader {
+    fileprivate mutating func handedStop() throws(WireFault) -> HandedStop {
+        let cause: HandedStop.Cause =
+            switch CauseTag(rawValue: try u8()) {
+            case .requested?: .requested(try request())
+            case .rollback?: .rollback(start: try request())
+            case .abandoned?: .abandoned
+            case .failed?, nil: .failed
+            }
+        return HandedStop(cause, starter: try request(), askedAt: try stamp())
+    }
+
     fileprivate mutating func rememberedReply() throws(WireFault) -> RememberedReply {
         RememberedReply(request: try request(), reply: try keptReply())
     }

@@ -177,10 +177,11 @@ package struct FramedStateWriter: Sendable {
         return journal.map { withSchedule($0.taken(with: mailbox)) }
     }
 
-    /// Adds what the store needs beside the bytes: the next due time, and the names of the initial timers.
+    /// Adds what the store needs beside the bytes: what is due and when, and the names of the initial timers.
     private func withSchedule(_ state: HandedState) -> HandedState {
         var state = state
         state.due = scheduler.due
+        state.workDigest = scheduler.workDigest
         state.initialTimers = scheduler.initialTimers
         return state
     }

@@ -109,6 +109,30 @@ struct StopMachineTests {
         #expect(cluster.areGone([cart.id]) && cluster.faults.isEmpty)
     }
 
+    @Test("a node that cannot save passes on a stop that nobody will ask for again", arguments: [false, true])
+    func evacuation(isRollback: Bool) throws {
+        let options = StartOptions(deadline: .seconds(1), onFailure: .rollBack)
+        cluster.start([cart] + (isRollback ? [Child(id: "never", kind: "hang")] : []), on: "a", options)
+        cluster.run(.milliseconds(500))
+        let host = cluster[try #require(cluster.hosts(of: cart.id).first)]
+        let instance = try #require(host.instances.keys.first { $0.child == cart.id })
+        cluster.post(.instanceFenced(instance, isEmpty: true), to: host.name)
+        if !isRollback {
+            _ = cluster.stop([cart.id], on: host.name, StopOptions(deadline: .milliseconds(200)))
+            cluster.run(.milliseconds(100))
+            cluster.post(.instanceLetGo(instance), to: host.name)
+        }
+        cluster.run(.seconds(5))
+        cluster.probeTime = { [name = host.name] in $0 == name ? nil : .milliseconds(2) }
+        cluster.post(.saving(.doubted), to: host.name)
+        let others = cluster.live.filter { $0 !== host }
+        for _ in 0..<25 where others.allSatisfy(\.savingStops.isEmpty) { end(isFinished: false) }
+        let next = try #require(others.first { !$0.savingStops.isEmpty })
+        #expect(next.husks == Set(next.savingStops) && host.savingStops.isEmpty)
+        #expect(end().count == 1)
+        #expect(cluster.run(.seconds(10)) { cluster.areGone([cart.id]) } && cluster.faults.isEmpty)
+    }
+
     @Test("many sleepers are stopped in turns, which leave their outbox drainers room to start", .needs(.fullRun))
     func sleepers() {
         var options = StopOptions()

@@ -75,7 +75,7 @@ struct MoveWorld: Hashable {
         guard let to = Self.names.firstIndex(of: name), nodes[to].isUp else { return }
         let rank =
             switch message {
-            case .offered(_, let epoch, _, _): epoch.stamp.time * 8
+            case .offered(_, let epoch, _, _, _): epoch.stamp.time * 8
             case .accepted(_, let epoch, let isMade): epoch.stamp.time * 8 + (isMade ? 1 : 2)
             case .state(_, let epoch, _): epoch.stamp.time * 8 + 3
             case .declined(_, let epoch): epoch.stamp.time * 8 + 4 + UInt64(to)
@@ -271,7 +271,7 @@ extension MoveWorld {
     mutating func receive(_ letter: Letter) {
         let (node, peer, child) = (letter.to, Self.names[letter.from], nodes[letter.to].child)
         switch letter.message {
-        case .offered(_, let epoch, _, _):
+        case .offered(_, let epoch, _, _, _):
             if let answer = answer(to: epoch, from: letter.from, at: node) { send(answer, from: node, to: peer) }
         case .accepted(_, let epoch, let isMade):
             if child?.leaving?.epoch == epoch {

@@ -228,6 +228,17 @@ import Testing
         #expect(try HubMessage.decode(message.encoded) == message)
     }
 
+    @Test("an offer carries a stop of any cause")
+    func stop() throws {
+        let stamp = HubMessageSamples.stamp(1)
+        let operation = RequestID(caller: stamp.incarnation, sequence: 5)
+        for cause in [HandedStop.Cause.requested(operation), .rollback(start: operation), .abandoned, .failed] {
+            let stop = HandedStop(cause, starter: RequestID(caller: stamp.incarnation, sequence: 3), askedAt: stamp)
+            let message = HubMessage.move(.offered("c", Epoch(stamp), makesFirst: false, ownsState: true, stop: stop))
+            #expect(try HubMessage.decode(message.encoded) == message)
+        }
+    }
+
     @Test("a thousand desired entries of one kind take few bytes each")
     func compact() throws {
         let desiredEntries = (0..<1_000).map { number in

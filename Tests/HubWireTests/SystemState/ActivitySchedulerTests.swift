@@ -53,6 +53,22 @@ struct ActivitySchedulerTests {
         #expect(!scheduler.maySleep(isStored: true, at: 1) && scheduler.due == 0)
     }
 
+    @Test("the digest of the work follows sends, and not attempts")
+    func digest() throws {
+        var scheduler = try scheduler()
+        let first = try #require(scheduler.workDigest)
+        claim(&scheduler, as: 2)
+        try commit(&scheduler)
+        #expect(scheduler.workDigest == first)
+        try scheduler.send(SavedCall("add", [0]), to: Receiver("other", of: "h"), start: nil)
+        #expect(scheduler.workDigest != first && scheduler.workDigest != nil)
+
+        var state = HandedState(bytes: [0], mailbox: MailboxCopy(epoch: .none, version: 1, since: .none))
+        state.workDigest = first
+        let message = HubMessage.move(.state("c", .none, state))
+        #expect(try HubMessage.decode(message.encoded) == message)
+    }
+
     /// Makes the attempts that the scheduler allows. The first three are interrupted, and the others fail.
     private func exhaust(_ scheduler: inout Scheduler) throws -> [ActivityAttempt] {
         var attempts: [ActivityAttempt] = []

@@ -65,15 +65,18 @@ extension DurabilityMachine {
     /// A node that never was a member may have saved a later state and ended. An idle instance would keep that state's
     /// work waiting until it sleeps.
     ///
-    /// An instance that is due no later than the stored state finds out when it saves. Otherwise two nodes that cannot
-    /// see each other would keep taking a long activity from one another.
+    /// An instance that is due no later than the stored state finds out when it saves. If it runs an activity, that may
+    /// take long, so it gives way to a state with other work. It keeps a state with the same work, or else two nodes
+    /// that cannot see each other would keep taking the activity from one another.
     mutating func checkSuccessor(dueIn stored: FoundCopy) {
         guard settings.store == .shared, let child = stored.child?.id, let due = stored.state.due,
             let id = current[child], streams[id]?.epoch ?? stored.epoch < stored.epoch
         else { return }
         change(id) { machine, stream in
             let own = stream.rows.first?.committed?.row ?? stream.latest
-            guard stream.status == .serving, !stream.isEnded, stream.move.sealing == nil, due < own?.state.due ?? .max
+            let hasOtherWork = own?.state.workDigest.map { $0 != stored.state.workDigest } ?? false
+            guard stream.status == .serving, !stream.isEnded, stream.move.sealing == nil,
+                hasOtherWork || due < own?.state.due ?? .max
             else { return }
             machine.outrank(&stream, by: stored.epoch)
         }
