@@ -50,7 +50,7 @@ struct Attempts {
     /// Whether the command is from the ``Outbox``. It then keeps retrying until its user signs in again.
     let isQueued: Bool
     /// Whether an earlier attempt may have run. A later rejection does not disprove that.
-    private var isInDoubt: Bool
+    private(set) var isInDoubt: Bool
     private var last = Reply.unsent
     private var failures = 0
 

@@ -12,6 +12,13 @@ package enum ClientLimits {
     static let gatherTime = Duration.milliseconds(20)
     /// How long a command that is answered waits for the client's live lists to show its effect.
     package static let listTime = Duration.seconds(1)
+    /// In ticks of `listTime`: when a list that holds back a result is behind, when it shows the result all the same,
+    /// and when an answered command needs a new stream.
+    static let behindTicks = 5
+    static let holdTicks = 30
+    static let answerTicks = 2
+    /// A command gets no optimistic update in a list that lacks as many others.
+    static let pendingCommands = 256
     /// A stream that ends in good order after this long is reopened without a pause.
     static let steadyTime = Duration.seconds(20)
     /// The maximum size of the JSON of one answer, snapshot or event.

@@ -49,11 +49,12 @@ actor Connection {
 
     /// Retries a call until it has a final result, its time is up or the task is cancelled.
     ///
-    /// - Parameter leaving: gets a command's timestamp (`born`) before its first attempt, and can throw to prevent
-    ///   that.
+    /// `leaving` gets a command's timestamp (`born`) before its first attempt, and can throw to prevent that.
+    /// `attempted` gets `true` before an attempt leaves, and `false` if none has run.
     func perform(
         _ call: Wire.Call, input: Data, _ attempts: Attempts = Attempts(), within time: Duration,
-        leaving: @Sendable (Int64) async throws -> Void = { _ in }
+        leaving: @Sendable (Int64) async throws -> Void = { _ in },
+        attempted: @Sendable (_ mayRun: Bool) async -> Void = { _ in }
     ) async -> Reply {
         let start = ContinuousClock.now
         var call = call
@@ -64,18 +65,21 @@ actor Connection {
             // Fetch the time again, which proves that we are online. A command that is stamped while offline would age
             // towards expiry, and its outcome would become unknown.
             if attempts.isQueued, call.born == nil { clock = nil }
-            let reply = (try? await attempt(&call, input, leaving)) ?? .unsent
+            let reply = (try? await attempt(&call, input, leaving, attempted)) ?? .unsent
             if reply.fault?.outcome == .unknown || reply.fault?.code == "tooEarly" { clock = nil }
-            guard let pause = attempts.ended(with: reply, timeLeft: timeLeft, chance: .random(in: 0...1)),
-                (try? await Task.sleep(for: pause)) != nil
-            else { break }
+            guard let pause = attempts.ended(with: reply, timeLeft: timeLeft, chance: .random(in: 0...1)) else {
+                break
+            }
+            if !attempts.isInDoubt { await attempted(false) }
+            guard (try? await Task.sleep(for: pause)) != nil else { break }
         } while timeLeft > .zero  // The app may have been suspended during the pause.
         return attempts.verdict
     }
 
     /// Makes one attempt, after stamping a new command with the gateway's time. Throws only if nothing was sent.
     private func attempt(
-        _ call: inout Wire.Call, _ input: Data, _ leaving: @Sendable (Int64) async throws -> Void
+        _ call: inout Wire.Call, _ input: Data, _ leaving: @Sendable (Int64) async throws -> Void,
+        _ attempted: @Sendable (Bool) async -> Void
     ) async throws -> Reply {
         let token = try await token()
         if call.key != nil, call.born == nil {
@@ -88,6 +92,7 @@ actor Connection {
             if clock == nil { _ = try await now(token) }
         #endif
         let body = try call.body(input: input)
+        await attempted(true)
         return (try? await exchange("call", body, token)).map(Reply.init) ?? .lost
     }
 

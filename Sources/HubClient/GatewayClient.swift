@@ -45,14 +45,15 @@ public struct GatewayClient: Sendable {
     ///   - input: the command's input.
     ///   - time: no attempt begins after this, or after the task is cancelled. One may take 15 seconds.
     ///   - waitsForLists: `false` returns with the answer, although the client's lists may not show the command yet.
+    ///   - optimistic: what the client's lists show until they have the command. See ``LiveList/optimistic(_:)``.
     /// - Throws: ``CallError``, which says whether the command was refused, did not run or may have run.
     @discardableResult
     public func call<Input, Output, Refusal>(
         _ command: Command<Input, Output, Refusal>, _ id: String, _ input: Input, within time: Duration = .seconds(30),
-        waitsForLists: Bool = true
+        waitsForLists: Bool = true, optimistic: [OptimisticUpdate] = []
     ) async throws(CallError<Refusal>) -> Output {
         let call = Wire.Call(name: command.name, id: id, key: UUID().uuidString)
-        return try await perform(call, input, time, waits: waitsForLists).result(or: Refusal.self).get()
+        return try await perform(call, input, time, waits: waitsForLists, optimistic).result(or: Refusal.self).get()
     }
 
     /// Runs a command that has no input.
@@ -62,13 +63,14 @@ public struct GatewayClient: Sendable {
     ///   - id: names the process.
     ///   - time: no attempt begins after this.
     ///   - waitsForLists: `false` returns with the answer, although the client's lists may not show the command yet.
+    ///   - optimistic: what the client's lists show until they have the command. See ``LiveList/optimistic(_:)``.
     /// - Throws: ``CallError``, which says whether the command was refused, did not run or may have run.
     @discardableResult
     public func call<Output, Refusal>(
         _ command: Command<Nothing, Output, Refusal>, _ id: String, within time: Duration = .seconds(30),
-        waitsForLists: Bool = true
+        waitsForLists: Bool = true, optimistic: [OptimisticUpdate] = []
     ) async throws(CallError<Refusal>) -> Output {
-        try await call(command, id, Nothing(), within: time, waitsForLists: waitsForLists)
+        try await call(command, id, Nothing(), within: time, waitsForLists: waitsForLists, optimistic: optimistic)
     }
 
     /// Asks a process, and repeats the request as for a command.
@@ -130,10 +132,16 @@ public struct GatewayClient: Sendable {
         signals.add(signal.name, id, value, failed: failed)
     }
 
-    private func perform(_ call: Wire.Call, _ input: some Encodable, _ time: Duration, waits: Bool = true) async
-        -> Reply
-    {
+    private func perform(
+        _ call: Wire.Call, _ input: some Encodable, _ time: Duration, waits: Bool = true,
+        _ optimistic: [OptimisticUpdate] = []
+    ) async -> Reply {
         guard let json = try? Wire.encode(input) else { return Reply(Wire.Fault("unencodableArguments")) }
-        return await streams.showing(call, waits: waits) { await connection.perform($0, input: json, within: time) }
+        let attempted: @Sendable (Bool) async -> Void = { mayRun in
+            if let key = call.key, !optimistic.isEmpty { await streams.attempted(key, mayRun: mayRun) }
+        }
+        return await streams.showing(call, waits: waits, optimistic: optimistic) {
+            await connection.perform($0, input: json, within: time, attempted: attempted)
+        }
     }
 }

@@ -14,6 +14,7 @@ actor Streams {
     private let transport: Transport
     private let shown = Waiters()
     private var streams: [UUID: Stream] = [:]
+    private var isTicking = false
 
     init(_ connection: Connection, over transport: @escaping Transport) {
         self.connection = connection
@@ -54,26 +55,60 @@ actor Streams {
     /// Sends a command, and returns once each list shows it or is not live.
     ///
     /// If `waits` is `false`, it returns with the answer, but the gateway still rebuilds the lists' queries.
-    func showing(_ call: Wire.Call, waits: Bool = true, send: @Sendable (Wire.Call) async -> Reply) async -> Reply {
-        let lists = streams.flatMap { name, stream in stream.feeds.filter(\.isList).map { (stream: name, feed: $0) } }
+    func showing(
+        _ call: Wire.Call, waits: Bool = true, optimistic: [OptimisticUpdate] = [],
+        send: @Sendable (Wire.Call) async -> Reply
+    ) async -> Reply {
+        let lists = lists
         guard let key = call.key, !lists.isEmpty else { return await send(call) }
         var call = call
         call.lists = connection.name
-        guard waits else { return await send(call) }
-        for list in lists { list.feed.unshown.insert(key) }
-        defer { for list in lists { list.feed.unshown.remove(key) } }
-        let reply = await send(call)
-        guard reply.fault == nil else { return reply }
-        _ = try? await withTimeLimit(ClientLimits.listTime) { await self.untilShown(key) }
-        for (name, feed) in lists {
-            if feed.lacks(key) {
-                feed.fail(Wire.behind)
-                // Reopen the stream, because the first result of a new stream includes the command.
-                change(name) { _ in }
-            }
-            await feed.showing()
+        // Before it is sent, because `shown` may come before the answer.
+        for list in lists { list.feed.expect(key, optimistic) }
+        if !optimistic.isEmpty, !isTicking {
+            isTicking = true
+            Task { await keepTicking() }
         }
+        let reply = await send(call)
+        if reply.fault == nil {
+            for list in lists { list.feed.pending.answered(key) }
+            if waits { _ = try? await withTimeLimit(ClientLimits.listTime) { await self.untilShown(key) } }
+            for (name, feed) in lists where waits && feed.lacks(key) {
+                if feed.pending.timedOut(key) { reopen(name, for: feed) }
+            }
+        }
+        for list in lists { list.feed.pending.ended(key) }
+        shown.wake()
+        if !optimistic.isEmpty || (waits && reply.fault == nil) { for list in lists { await list.feed.showing() } }
         return reply
+    }
+
+    /// Tells the lists that an attempt of a command is about to leave, or that none so far has run.
+    func attempted(_ key: String, mayRun: Bool) {
+        for list in lists { list.feed.pending.attempted(key, mayRun: mayRun) }
+        shown.wake()
+    }
+
+    private var lists: [(stream: UUID, feed: any Follower)] {
+        streams.flatMap { name, stream in stream.feeds.filter(\.isList).map { (name, $0) } }
+    }
+
+    /// Bounds the waits of optimistic updates, for as long as a list has a pending command.
+    private func keepTicking() async {
+        while (try? await Task.sleep(for: ClientLimits.listTime)) != nil {
+            guard lists.contains(where: { !$0.feed.pending.isEmpty }) else { break }
+            for (name, feed) in lists {
+                feed.pending.tick()
+                if feed.pending.needsStream, feed.isCurrent { reopen(name, for: feed) }
+            }
+        }
+        isTicking = false
+    }
+
+    /// The first result of a new stream has every command that is answered.
+    private func reopen(_ name: UUID, for list: any Follower) {
+        list.fail(Wire.behind)
+        change(name) { _ in }
     }
 
     private func untilShown(_ key: String) async {
@@ -122,6 +157,7 @@ actor Streams {
             for try await _ in transport("time", nil, token.text) {}
         #endif
         try Task.checkCancellation()
+        for feed in feeds { feed.pending.reopened() }
         let request = Wire.Stream(follow: feeds.map(\.request), user: connection.user, stream: name.uuidString)
         var status = 0
         var parser = EventParser()
@@ -147,62 +183,4 @@ actor Streams {
         }
         return hasWorked ? nil : "unreachable"
     }
-}
-
-/// A type-erased ``FeedMachine``, with the sequence that it yields to.
-private protocol Follower: AnyObject {
-    var request: Wire.Feed { get }
-    var isList: Bool { get }
-    /// The keys of the commands in flight that the gateway has not yet confirmed as shown in this list.
-    var unshown: Set<String> { get set }
-    /// Passes the present state to the list's view.
-    var showing: @Sendable () async -> Void { get }
-    /// Returns whether the list is live or `incomplete`, and has yet to show the command with this key.
-    func lacks(_ key: String) -> Bool
-    /// Applies an event. Returns `false` if the stream must be reopened for a snapshot.
-    func take(_ message: EventParser.Message) -> Bool
-    func fail(_ code: String)
-}
-
-private final class TypedFollower<Value: Codable & Sendable, Event: Codable & Sendable>: Follower {
-    let isList: Bool
-    var unshown: Set<String> = []
-    private var machine: FeedMachine<Value, Event> {
-        didSet {
-            changes += 1
-            source.yield(state)
-        }
-    }
-    private var changes = 0
-    private let source: AsyncStream<LiveState<Value>>.Continuation
-    private let show: @Sendable (LiveState<Value>) async -> Void
-
-    init(
-        _ machine: FeedMachine<Value, Event>, _ source: AsyncStream<LiveState<Value>>.Continuation, isList: Bool,
-        show: @escaping @Sendable (LiveState<Value>) async -> Void
-    ) {
-        self.machine = machine
-        self.source = source
-        self.isList = isList
-        self.show = show
-    }
-
-    private var state: LiveState<Value> {
-        LiveState(value: machine.state.value, failure: machine.state.failure, number: changes)
-    }
-
-    var request: Wire.Feed { machine.request }
-    var showing: @Sendable () async -> Void { { [show, state] in await show(state) } }
-
-    func lacks(_ key: String) -> Bool {
-        (machine.state.isLive || machine.state.failure == Wire.incomplete) && unshown.contains(key)
-    }
-
-    func take(_ message: EventParser.Message) -> Bool {
-        guard message.name == "shown" else { return machine.take(message) }
-        unshown.subtract((try? Wire.decode([String].self, at: "keys", in: message.data)) ?? [])
-        return true
-    }
-
-    func fail(_ code: String) { if machine.state.failure != code { machine.state.failure = code } }
 }

@@ -10,8 +10,8 @@
 /** @typedef {Order & { lists?: string }} Call */
 /** @typedef {{ text: string | null | undefined, isRejected?: boolean }} Token */
 /** @typedef {{ name: string, id: string, after?: string, signals?: string }} Wanted */
-/** @typedef {Map<string, () => void>} Unshown By key, the commands that a list may lack, and whom to tell. */
-/** @typedef {Wanted & { failure?: string | null, on: Handlers<any, any>, outputs: Outputs, unshown?: Unshown }} Feed */
+/** @typedef {Wanted & { failure?: string | null, on: Handlers<any, any>, outputs: Outputs, list?: List }} Feed */
+/** @typedef {Record<string, ((value: any, input: any) => unknown) | undefined>} Optimistic */
 
 /**
  * What one attempt of an activity has reported so far.
@@ -55,6 +55,19 @@
  * @property {number} [within] No attempt begins after so many milliseconds; 30 000 by default.
  * @property {AbortSignal} [signal] Ends the call early.
  * @property {boolean} [waitsForLists] With false, a command resolves although the lists may not show it yet.
+ * @property {Optimistic} [optimistic] By the name of a list, a pure function that gets a value of the list and its
+ *     input, and returns the value with the command's effect. Lists that are followed now show that at once, until
+ *     their result has the command or the call fails. While the command may be running, they hold back new results.
+ */
+
+/**
+ * A command that a list may lack.
+ * @typedef {object} Pending
+ * @property {"unsent" | "sent" | "answered" | "due" | "shown"} stage No attempt can have run; one may have; it has
+ *     run; the next result has it; the newest result has it.
+ * @property {(value: any) => unknown} [update] Its optimistic update.
+ * @property {boolean} isUnclear Whether the newest result came when it may have run.
+ * @property {number} ticks Since its answer.
  */
 
 /**
@@ -70,6 +83,11 @@
 const limits = { attempt: 15e3, silence: 30e3, clock: 600e3, gather: 20, party: 50, feeds: 64, line: (8 << 20) + 7 };
 /** How long a command that is answered waits for the client's lists. */
 const listTime = 1e3;
+/**
+ * In ticks of `listTime`: when a list that holds back a result is behind, when it shows the result all the same, and
+ * when an answered command needs a new stream. Also how many commands may be pending before one gets no update.
+ */
+const pendingLimits = { behind: 5, hold: 30, answer: 2, commands: 256 };
 /** A stream that ends in good order `after` so long is reopened at once, `until` its party is so old. */
 const renewal = { after: 20e3, until: 600e3 };
 /** A member asks a host that has been quiet for so many ticks, and then ousts it. */
@@ -90,7 +108,17 @@ export class CallError extends Error {
         this.value = value;
         /** The path of the property that the gateway could not read, such as "input.items[2].count". */
         this.property = property;
+        /** The name of the command or read. */
+        this.call = "";
     }
+}
+
+/**
+ * Whether something that was caught is a CallError of the command or read with this name.
+ * @param {unknown} error @param {string} name @returns {error is CallError}
+ */
+export function isErrorOf(error, name) {
+    return error instanceof CallError && error.call === name;
 }
 
 /**
@@ -104,12 +132,10 @@ export function connect(url, options = {}) {
     const streams = [];
     const queue = new SignalQueue(connection);
 
-    /** @param {Feed} feed */
-    function add(feed) {
+    function streamWithRoom() {
         const stream = streams.find(({ feeds }) => feeds.length < limits.feeds) || new Stream(connection);
         if (!streams.includes(stream)) streams.push(stream);
-        stream.carry([...stream.feeds, feed]);
-        return () => stream.carry(stream.feeds.filter((other) => other !== feed));
+        return stream;
     }
 
     return {
@@ -120,14 +146,20 @@ export function connect(url, options = {}) {
          */
         async call(name, id, input = {}, how = {}) {
             const key = randomName();
-            const lists = streams.flatMap((stream) => stream.expect(key));
+            const lists = streams.flatMap((stream) => stream.lists);
+            /** @param {(pending: PendingCommands) => void} step */
+            const inLists = (step) => lists.forEach((list) => list.change(step));
             try {
+                for (const list of lists) list.expect(key, how.optimistic || {});
                 const call = { name, id, input, key, lists: lists.length > 0 ? queue.client : undefined };
-                const result = await connection.perform(call, how);
-                if (how.waitsForLists !== false) await Promise.all(lists.map((list) => list.shown()));
+                const result = await connection.perform(call, how, (mayRun) => {
+                    inLists((pending) => pending.attempted(key, mayRun));
+                });
+                inLists((pending) => pending.answered(key));
+                if (how.waitsForLists !== false) await Promise.all(lists.map((list) => list.untilShown(key)));
                 return result;
             } finally {
-                for (const list of lists) list.forget();
+                inLists((pending) => pending.ended(key));
             }
         },
 
@@ -152,7 +184,7 @@ export function connect(url, options = {}) {
          */
         follow(name, id, on) {
             const signals = on.signal || on.output ? queue.client : undefined;
-            return add({ name: String(name), id: String(id), signals, on, outputs: new Outputs(on) });
+            return streamWithRoom().add({ name: String(name), id: String(id), signals, on, outputs: new Outputs(on) });
         },
 
         /**
@@ -163,12 +195,269 @@ export function connect(url, options = {}) {
          * @param {{ value: (value: Value) => void, status?: (failure: string | null) => void }} handlers
          * @returns {() => void} Stops following.
          */
-        list(name, input = {}, { value, status }) {
-            const [id, on] = [JSON.stringify(input, withDatesAsNumbers), { snapshot: value, event: value, status }];
-            const outputs = new Outputs(on);
-            return add({ name: String(name), id, signals: queue.client, on, outputs, unshown: new Map() });
+        list(name, input = {}, handlers) {
+            const wanted = { name: String(name), id: JSON.stringify(input, withDatesAsNumbers), signals: queue.client };
+            const stream = streamWithRoom();
+            return stream.add(new List(wanted, handlers, stream).feed);
         },
     };
+}
+
+/**
+ * Decides what a list shows while the client's commands are under way: a result, and over it the optimistic updates of
+ * the commands that it lacks. PendingCommands.swift is the same machine.
+ *
+ * A result that comes while a command may have run does not say whether it has the command. So it is held back until
+ * that is known of each command with an update: from `shown`, a failure, or a stream opened after the answer.
+ */
+class PendingCommands {
+    constructor() {
+        /** @type {string | undefined} The result under the updates. It is JSON, so that no handler can change it. */
+        this.base = undefined;
+        /** @type {string | undefined} A newer result. */
+        this.held = undefined;
+        this.heldTicks = 0;
+        /** @type {Map<string, Pending>} By key, in the order of the calls. */
+        this.commands = new Map();
+        /** Grows whenever `value` may have changed. */
+        this.version = 0;
+    }
+
+    get value() {
+        let value = this.base === undefined ? undefined : JSON.parse(this.base);
+        for (const { update } of this.commands.values()) {
+            if (!update || value === undefined) continue;
+            succeeds(() => {
+                const next = update(value);
+                if (next !== undefined) value = next;
+            });
+        }
+        return value;
+    }
+
+    get isBehind() { return this.heldTicks >= pendingLimits.behind; }
+
+    /** Whether an answered command has waited so long that its `shown` is probably lost. */
+    get needsStream() {
+        const all = [...this.commands.values()];
+        return all.some(({ stage, ticks }) => stage === "answered" && ticks >= pendingLimits.answer);
+    }
+
+    /**
+     * Whether the caller of a command still has to wait for the list.
+     * @param {string} key
+     */
+    lacks(key) {
+        const command = this.commands.get(key);
+        return command !== undefined && !(command.stage === "shown" && command.update);
+    }
+
+    /** @param {string} key @param {Pending["update"]} wanted */
+    add(key, wanted) {
+        const update = this.commands.size < pendingLimits.commands ? wanted : undefined;
+        this.commands.set(key, { stage: "unsent", update, isUnclear: false, ticks: 0 });
+        if (update) this.version += 1;
+    }
+
+    /**
+     * An attempt is about to leave, or none so far has run.
+     * @param {string} key @param {boolean} mayRun
+     */
+    attempted(key, mayRun) {
+        const command = this.unanswered(key);
+        if (!command) return;
+        command.stage = mayRun ? "sent" : "unsent";
+        if (!mayRun) command.isUnclear = false;
+        this.settle();
+    }
+
+    /** @param {string} key */
+    answered(key) {
+        const command = this.unanswered(key);
+        if (command) command.stage = "answered";
+    }
+
+    /**
+     * The caller waits no longer, and the list lacks the command.
+     * @param {string} key @returns Whether to reopen.
+     */
+    timedOut(key) {
+        if (this.held !== undefined) this.heldTicks = Math.max(this.heldTicks, pendingLimits.behind);
+        const command = this.commands.get(key);
+        return command !== undefined && command.stage !== "shown";
+    }
+
+    /**
+     * The call has returned or failed. The update of a command that has run stays.
+     * @param {string} key
+     */
+    ended(key) {
+        const command = this.commands.get(key);
+        if (command && (!command.update || this.unanswered(key))) this.remove(key);
+        this.settle();
+    }
+
+    /** All later results are of a stream that is requested from now on. */
+    reopened() {
+        for (const command of this.commands.values()) if (command.stage === "answered") command.stage = "due";
+    }
+
+    /** @param {string} result */
+    received(result) {
+        this.held = result;
+        for (const command of this.commands.values()) {
+            if (command.stage === "due") command.stage = "shown";
+            command.isUnclear = command.stage === "sent" || command.stage === "answered";
+            // A list without a value does not wait. It shows the command when a result has it.
+            if (command.isUnclear && this.base === undefined) command.update = undefined;
+        }
+        this.settle();
+    }
+
+    /** @param {string[]} keys @param {boolean} isFailing The gateway has sent an error in place of the result. */
+    shown(keys, isFailing) {
+        for (const key of keys) {
+            const command = this.commands.get(key);
+            if (command && command.stage !== "shown") command.stage = isFailing ? "due" : "shown";
+        }
+        this.settle();
+    }
+
+    tick() {
+        for (const command of this.commands.values()) if (command.stage === "answered") command.ticks += 1;
+        if (this.held !== undefined) this.heldTicks += 1;
+        if (this.heldTicks < pendingLimits.hold) return;
+        // Guess that the result has the commands that have run, and lacks the others.
+        for (const [key, command] of this.commands) {
+            if (command.isUnclear && !this.unanswered(key)) command.update = undefined;
+            command.isUnclear = false;
+        }
+        this.settle();
+    }
+
+    /** Takes the newest result, and removes the commands that it has, unless it is unclear which those are. */
+    settle() {
+        const all = [...this.commands];
+        if (all.some(([, { stage, update, isUnclear }]) => update && isUnclear && stage !== "shown")) return;
+        for (const [key, { stage }] of all) if (stage === "shown") this.remove(key);
+        if (this.held === undefined) return;
+        this.base = this.held;
+        this.held = undefined;
+        this.heldTicks = 0;
+        this.version += 1;
+    }
+
+    /** @param {string} key */
+    unanswered(key) {
+        const command = this.commands.get(key);
+        return command && (command.stage === "unsent" || command.stage === "sent") ? command : undefined;
+    }
+
+    /** @param {string} key */
+    remove(key) {
+        const command = this.commands.get(key);
+        if (command && command.update) this.version += 1;
+        this.commands.delete(key);
+    }
+}
+
+/** Stands between a list's feed and its handlers, and does what its PendingCommands decide. */
+class List {
+    /**
+     * @param {Wanted} wanted
+     * @param {{ value: (value: any) => void, status?: (failure: string | null) => void }} handlers
+     * @param {Stream} stream
+     */
+    constructor(wanted, { value, status }, stream) {
+        this.handlers = { value, status };
+        this.stream = stream;
+        this.pending = new PendingCommands();
+        this.version = 0;
+        /** @type {string | null | undefined} What `status` has last got. */
+        this.failure = undefined;
+        this.isTicking = false;
+        /** @type {Map<string, AbortController>} By key, the calls that wait for the list. */
+        this.waiting = new Map();
+        /** @param {unknown} result */
+        const snapshot = (result) => {
+            this.pending.received(JSON.stringify(result));
+            this.draw();
+        };
+        const on = { snapshot, event: snapshot, status: () => this.report() };
+        /** @type {Feed} */
+        this.feed = { ...wanted, on, outputs: new Outputs(on), list: this };
+    }
+
+    get isFollowed() { return this.stream.feeds.includes(this.feed); }
+
+    /** @param {string} key */
+    lacks(key) { return this.isFollowed && isCurrent(this.failure) && this.pending.lacks(key); }
+
+    /** @param {(pending: PendingCommands) => void} step */
+    change(step) {
+        step(this.pending);
+        succeeds(() => this.draw());
+        this.report();
+    }
+
+    draw() {
+        if (this.version === this.pending.version || this.pending.base === undefined || !this.isFollowed) return;
+        this.version = this.pending.version;
+        this.handlers.value(this.pending.value);
+    }
+
+    report() {
+        const failure = this.pending.isBehind && isCurrent(this.feed.failure) ? "behind" : this.feed.failure;
+        if (failure !== this.failure && failure !== undefined && this.isFollowed) {
+            this.failure = failure;
+            succeeds(() => this.handlers.status && this.handlers.status(failure));
+        }
+        this.waiting.forEach((wait, key) => this.lacks(key) || wait.abort());
+    }
+
+    /**
+     * Prepares for a command before it is sent, because `shown` may come before its answer.
+     * @param {string} key @param {Optimistic} optimistic
+     */
+    expect(key, optimistic) {
+        const { name, id } = this.feed;
+        const update = Object.keys(optimistic).includes(name) ? optimistic[name] : undefined;
+        this.change((pending) => pending.add(key, update && ((value) => update(value, JSON.parse(id)))));
+        if (update && !this.isTicking) this.keepTicking();
+    }
+
+    /** @param {string} key */
+    async untilShown(key) {
+        const wait = new AbortController();
+        this.waiting.set(key, wait);
+        if (this.lacks(key)) await sleep(listTime, wait.signal);
+        this.waiting.delete(key);
+        if (this.lacks(key) && this.pending.timedOut(key)) this.reopen();
+        this.report();
+    }
+
+    async keepTicking() {
+        this.isTicking = true;
+        while (await sleep(listTime) && this.isFollowed && this.pending.commands.size > 0) {
+            this.change((pending) => pending.tick());
+            if (this.pending.needsStream && isCurrent(this.feed.failure)) this.reopen();
+        }
+        this.isTicking = false;
+    }
+
+    /** The first result of a new stream has every command that is answered. */
+    reopen() {
+        tell(this.feed, "behind");
+        this.stream.carry(this.stream.feeds);
+    }
+}
+
+/**
+ * Whether a list with this status gets its results in time.
+ * @param {string | null | undefined} failure
+ */
+function isCurrent(failure) {
+    return failure === null || failure === "incomplete";
 }
 
 const signalLimits = { batch: 64, bytes: 16 << 10, waiting: 256, pause: 25, failedPause: 1e3, output: 200e3 };
@@ -178,11 +467,17 @@ class SignalQueue {
     /** @param {Connection} connection */
     constructor(connection) {
         this.connection = connection;
-        this.client = randomName();
+        this.name = "";
         /** @type {{ json: string, bytes: number, end: (failure: string | null) => void }[]} */
         this.waiting = [];
         this.sent = 0;
         this.isSending = false;
+    }
+
+    /** Is made on first use, because a server that only renders a page may lack `crypto`. */
+    get client() {
+        this.name = this.name || randomName();
+        return this.name;
     }
 
     /** @param {{ name: string, id: string, value: unknown }} signal @returns {Promise<string | null>} */
@@ -348,40 +643,46 @@ class Connection {
         return response;
     }
 
-    /** @param {Call} call @param {CallOptions} options @returns {Promise<any>} */
-    async perform(call, { within = 30e3, signal }) {
+    /**
+     * @param {Call} call @param {CallOptions} options @returns {Promise<any>}
+     * @param {(mayRun: boolean) => void} attempted Gets true before an attempt leaves, and false if none has run.
+     */
+    async perform(call, { within = 30e3, signal }, attempted = () => {}) {
         try {
             // A copy, so that every attempt has the same input.
             call.input = JSON.parse(JSON.stringify(call.input, withDatesAsNumbers));
         } catch {
-            throw new CallError("notExecuted", "unencodableArguments");
+            throw Object.assign(new CallError("notExecuted", "unencodableArguments"), { call: call.name });
         }
         const [attempts, end] = [new Attempts(), Date.now() + within];
         for (let failures = 0; ; failures += 1) {
             /** @type {Reply} */
-            const { error, result } = await this.attempt(call, signal).catch(() => unsent);
+            const { error, result } = await this.attempt(call, attempted, signal).catch(() => unsent);
             if (!error) return result;
             // The next command asks the time first, so it is not in doubt if we are offline.
             if (error.outcome === "unknown" || error.code === "tooEarly") this.clock.wall = -Infinity;
             // The pause is then longer than the server's Retry-After.
             if (error.code === "overloaded") failures = Math.max(failures, 5);
             const time = pause(failures);
-            const repeats = attempts.failed(error) && Date.now() + time < end && await sleep(time, signal);
-            if (!repeats || Date.now() > end) throw attempts.verdict;
+            const repeats = attempts.failed(error) && Date.now() + time < end;
+            if (repeats && !attempts.isInDoubt) attempted(false);
+            if (repeats && await sleep(time, signal) && Date.now() <= end) continue;
+            throw Object.assign(attempts.verdict, { call: call.name });
         }
     }
 
     /**
      * Rejects only if nothing was sent.
-     * @param {Call} call @param {AbortSignal} [outer]
+     * @param {Call} call @param {(mayRun: boolean) => void} attempted @param {AbortSignal} [outer]
      */
-    async attempt(call, outer) {
+    async attempt(call, attempted, outer) {
         const token = await limited(limits.attempt, outer, () => this.token());
         if (call.key && call.born === undefined) {
             const born = await limited(limits.attempt, outer, (signal) => this.now(token, signal));
             if (born === null) return unauthorized;
             call.born = born;
         }
+        attempted(true);
         return limited(limits.attempt, outer, (signal) => this.send("call", call, token, signal).then(reply))
             .catch(() => lost);
     }
@@ -418,6 +719,12 @@ class Stream {
         this.failures = 0;
     }
 
+    /** @param {Feed} feed @returns {() => void} Removes it. */
+    add(feed) {
+        this.carry([...this.feeds, feed]);
+        return () => this.carry(this.feeds.filter((other) => other !== feed));
+    }
+
     /** @param {Feed[]} feeds */
     carry(feeds) {
         this.running.abort();
@@ -445,33 +752,13 @@ class Stream {
         const token = await this.connection.token();
         return new Promise((resolve) => {
             if (signal.aborted) return resolve(null);
+            for (const list of this.lists) list.pending.reopened();
             const party = new Party(this, token, heard, resolve);
             signal.addEventListener("abort", () => party.leave(running.aborted ? null : "unreachable"));
         });
     }
 
-    /**
-     * Prepares its lists for a command, because the gateway's word may come before the command's answer.
-     * @param {string} key
-     */
-    expect(key) {
-        return this.feeds.flatMap((feed) => {
-            const { unshown } = feed;
-            if (!unshown) return [];
-            const told = new AbortController();
-            unshown.set(key, () => told.abort());
-            const isCurrent = () => feed.failure === null || feed.failure === "incomplete";
-            const lacks = () => !told.signal.aborted && isCurrent() && this.feeds.includes(feed);
-            const shown = async () => {
-                if (lacks()) await sleep(listTime, told.signal);
-                if (!lacks()) return;
-                tell(feed, "behind");
-                // The first result of a new stream has the command.
-                this.carry(this.feeds);
-            };
-            return [{ shown, forget: () => unshown.delete(key) }];
-        });
-    }
+    get lists() { return this.feeds.flatMap(({ list }) => list ? [list] : []); }
 
     /** @returns {Wanted[]} */
     get wanted() {
@@ -486,8 +773,8 @@ class Stream {
         if (name === "signal") {
             succeeds(() => feed.on.signal && feed.on.signal({ name: data.name, value: data.value, user: data.user }));
         }
-        const { unshown } = feed;
-        if (name === "shown" && unshown) unshown.forEach((told, key) => data.keys.includes(key) && told());
+        const isFailing = !isCurrent(feed.failure) && feed.failure !== "behind";
+        if (feed.list) feed.list.change((pending) => name === "shown" && pending.shown(data.keys, isFailing));
         feed.outputs.take(name, data);
         this.failures = 0;
         return true;

@@ -19,7 +19,15 @@ struct Table: Decodable {
         var testDescription: String { name }
     }
 
+    struct Steps: Decodable, CustomTestStringConvertible {
+        let name: String
+        let steps: [String]
+
+        var testDescription: String { name }
+    }
+
     let pieces: [String: String]
+    let pending: [Steps]
     let calls: [Row]
     let streams: [Row]
 

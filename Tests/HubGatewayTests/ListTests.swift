@@ -75,6 +75,34 @@ struct ListTests {
         }
     }
 
+    @Test("an optimistic update shows once, and goes when its command is refused")
+    func optimistic() async throws {
+        try await run { site in
+            let client = site.client()
+            let values = Shared<[[Int]]>([])
+            let task = Task {
+                for await state in await client.follow(Chore.list, 5) {
+                    if let value = state.value { values.change { $0.append(value) } }
+                }
+            }
+            defer { task.cancel() }
+            try await eventually { values.value.last == [] }
+            let update = Chore.list.optimistic { steps, limit in steps.append(-limit) }
+            let gate = Command<Nothing, Int, Never>("chore.gated")
+            try site.gateway[Chore.self].expose(gate, allow: { _, _ in true }) { chore, _, user in
+                try await eventually { values.value.last == [-5] }
+                return try await chore.step(for: user.id)
+            }
+            try await client.call(gate, "a", optimistic: [update])
+            try await eventually { values.value.last == [1] }
+            #expect(values.value.drop { $0.isEmpty }.allSatisfy { $0.count == 1 })
+            await #expect(throws: CallError.refused(Refused(why: "empty"))) {
+                try await client.call(API.add, "pad", "", optimistic: [update])
+            }
+            try await eventually { values.value.last == [1] }
+        }
+    }
+
     @Test("a list that is not told of a command says that it is behind, and catches up")
     func lostWord() async throws {
         try await run { site in

@@ -8,8 +8,9 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const file = (path) => readFileSync(new URL(path, import.meta.url));
-const { connect } = await import(`data:text/javascript;base64,${file("../../Sources/HubGateway/client.js").toString("base64")}`);
-const { pieces, calls, streams } = JSON.parse(file("cases.json"));
+const source = `${file("../../Sources/HubGateway/client.js")}\nexport { PendingCommands };`;
+const { connect, isErrorOf, PendingCommands } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
+const { pieces, calls, streams, pending } = JSON.parse(file("cases.json"));
 console.error = () => {};
 globalThis.crypto ??= (await import("node:crypto")).webcrypto;
 
@@ -59,6 +60,8 @@ async function stream({ answers, after, end, tokens = 1 }) {
 test("an error names the command and the property", async () => {
     const message = "undecodableArguments (notExecuted): add: input.at";
     await assert.rejects(scripted(["wrong"])[0].call("add", "a"), { message, property: "input.at" });
+    const error = await scripted([])[0].read("look", "a", NaN).catch((caught) => caught);
+    assert.deepEqual([isErrorOf(error, "look"), isErrorOf(error, "add"), isErrorOf(null, "look")], [true, false, false]);
 });
 
 test("the table", { concurrency: true }, (all) => Promise.all([
@@ -135,3 +138,128 @@ for (const { when, isTold, code = null, how, last } of [
         assert.deepEqual(seen, ["old", code, ...last]);
     });
 }
+
+for (const { name, steps } of pending) {
+    test(`pending: ${name}`, () => {
+        const machine = new PendingCommands();
+        const events = {
+            result: (text) => machine.received(JSON.stringify(text)),
+            add: (key) => machine.add(key, (text) => text + key.toUpperCase()),
+            plain: (key) => machine.add(key),
+            send: (key) => machine.attempted(key, true),
+            reject: (key) => machine.attempted(key, false),
+            answer: (key) => machine.answered(key),
+            timeOut: (key) => assert.equal(machine.timedOut(key), false),
+            end: (key) => machine.ended(key),
+            shown: (key) => machine.shown([key], false),
+            shownInError: (key) => machine.shown([key], true),
+            reopen: () => machine.reopened(),
+            tick: (count = 1) => Array.from({ length: count }, () => machine.tick()),
+        };
+        let expected = "";
+        for (const step of steps) {
+            const [event, view] = step.split(">");
+            const [verb, word] = event.split(" ");
+            const before = { value: machine.value, version: machine.version };
+            events[verb](word);
+            expected = view ?? expected;
+            const marks = (machine.isBehind ? " behind" : "") + (machine.needsStream ? " reopen" : "");
+            assert.equal((machine.value ?? "") + marks, expected, step);
+            assert.ok(machine.value === before.value || machine.version > before.version, step);
+        }
+    });
+}
+
+test("in any order of events, a list shows each command once", () => {
+    for (let seed = 1; seed <= 500; seed += 1) {
+        let state = seed;
+        const below = (count) => (state = state * 48271 % 2147483647) % count;
+        const machine = new PendingCommands();
+        const [run, failed, open, all] = [new Set(), new Set(), new Map(), []];
+        let stream = [];
+        const result = () => {
+            const text = JSON.stringify([...run]);
+            stream.push(() => machine.received(text));
+        };
+        const move = (key, stage) => stage ? open.set(key, stage) : (open.delete(key), machine.ended(key));
+        const advance = (key) => {
+            const [stage, choice] = [open.get(key), below(4)];
+            if (stage === "answered") return move(key);
+            if (stage === "unsent") return machine.attempted(key, true), move(key, "sent");
+            if (!run.has(key) && choice === 0) return failed.add(key), move(key);
+            if (!run.has(key) && choice === 1) return machine.attempted(key, false), move(key, "unsent");
+            if (!run.has(key)) return run.add(key);
+            // The word to the list may be lost, and so may the answer.
+            if (below(3) > 0) result(), stream.push(() => machine.shown([key], false));
+            if (choice > 0) machine.answered(key), move(key, "answered");
+        };
+        const reopen = () => { stream = []; machine.reopened(); result(); };
+        machine.received("[]");
+        for (let step = 0; step < 60 || open.size > 0; step += 1) {
+            const choice = below(12);
+            if (choice === 0 && step < 60) {
+                const key = `${step}`;
+                all.push(key);
+                machine.add(key, (keys) => [...keys, key]);
+                move(key, "unsent");
+            } else if (choice === 1) reopen();
+            else if (choice === 2) result();
+            else if (choice < 7) stream.shift()?.();
+            else if (open.size > 0) advance([...open.keys()][below(open.size)]);
+            assert.deepEqual(machine.value.sort(), all.filter((key) => !failed.has(key)).sort(), `seed ${seed}`);
+        }
+        reopen();
+        stream.shift()();
+        assert.deepEqual([machine.value, machine.commands.size], [[...run], 0], `seed ${seed}`);
+    }
+});
+
+/** A client that follows the list "cards", whose gateway does what the test says. */
+async function withCards() {
+    const site = { seen: [], calls: [], streams: [], until: async (holds) => { while (!holds()) await sleep(2); } };
+    const fetch = async (url, { body }) => {
+        if (url.endsWith("time")) return new Response('{"now":1000}');
+        if (url.endsWith("stream")) return new Response(new ReadableStream({ start: (sink) => { site.streams.push(sink); } }));
+        const piece = await new Promise((answer) => site.calls.push({ ...JSON.parse(body), answer }));
+        return new Response(pieces[piece].slice(4).replaceAll("'", '"'), { status: Number(pieces[piece].slice(0, 3)) });
+    };
+    site.write = (name, data) => site.streams.at(-1)
+        .enqueue(Buffer.from(`event: ${name}\ndata: ${JSON.stringify({ cursor: "", index: 0, ...data })}\n\n`));
+    site.hub = connect("/hub", { fetch });
+    const value = (cards) => site.seen.push(cards.splice(0).join(""));
+    site.stop = site.hub.list("cards", { mark: "!" }, { value, status: (code) => code && site.seen.push(code) });
+    await site.until(() => site.streams.length === 1);
+    site.write("snapshot", { value: ["x"] });
+    await site.until(() => site.seen.length === 1);
+    return site;
+}
+
+test("an update shows at once, and neither one that throws nor one that changes its value does harm", { timeout: 60e3 }, async () => {
+    const site = await withCards();
+    const broken = site.hub.call("add", "a", {}, { optimistic: { cards: () => { throw new Error("no"); } } });
+    const added = site.hub.call("add", "a", {}, { optimistic: { cards: (cards, { mark }) => { cards.push(mark); } } });
+    assert.deepEqual(site.seen, ["x", "x", "x!"]);
+    await site.until(() => site.calls.length === 2);
+    site.calls[0].answer("refused");
+    await assert.rejects(broken, { outcome: "refused", call: "add" });
+    site.write("snapshot", { value: ["x", "a"] });
+    site.write("shown", { keys: [site.calls[1].key] });
+    site.calls[1].answer("seven");
+    await added;
+    site.stop();
+    assert.deepEqual(site.seen.filter((text) => text !== "behind"), ["x", "x", "x!", "x!", "xa"]);
+});
+
+test("an update whose `shown` is lost stays until a new stream has its command", { timeout: 60e3 }, async () => {
+    const site = await withCards();
+    const added = site.hub.call("add", "a", {}, { waitsForLists: false, optimistic: { cards: (cards) => [...cards, "A"] } });
+    await site.until(() => site.calls.length === 1);
+    site.write("snapshot", { value: ["x", "a"] });
+    site.calls[0].answer("seven");
+    await added;
+    await site.until(() => site.streams.length === 2);
+    site.write("snapshot", { value: ["x", "a"] });
+    await site.until(() => site.seen.length === 4);
+    site.stop();
+    assert.deepEqual(site.seen, ["x", "xA", "behind", "xa"]);
+});
