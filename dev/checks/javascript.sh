@@ -13,6 +13,12 @@ NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json
 tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --typeRoots dev/checks --target es2019 --lib es2019,dom $client
 tsc --noEmit --allowJs --strict --skipLibCheck --typeRoots dev/checks --target es2020 --lib es2020,dom,dom.iterable $dashboard
 
+# The hooks for React, and their tests.
+NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
+    Sources/HubGateway/react.js
+tsc --project dev/checks/hooks-tsconfig.json
+NODE_PATH=/usr/share/nodejs node dev/checks/hooks.mjs
+
 # The starter's page, against the client's types.
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
     Examples/starter/public/app.js

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests the hooks of react.js with Debian's React. javascript.sh runs it.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { test } from "node:test";
+
+const require = createRequire("/usr/share/nodejs/");
+const { createElement, StrictMode, useEffect } = require("react");
+const { renderToString } = require("react-dom/server");
+const { createRoot } = require("react-dom/client");
+const { act } = require("react-dom/test-utils");
+const source = (name) => readFileSync(`Sources/HubGateway/${name}`, "utf8");
+const load = (text) => import(`data:text/javascript,${encodeURIComponent(text)}`);
+const { connect } = await load(source("client.js"));
+const react = JSON.stringify(`file://${require.resolve("react")}`);
+const { useCommand, useList, useLive } = await load(source("react.js").replace("\"react\"", react));
+globalThis.IS_REACT_ACT_ENVIRONMENT = true;
+
+/** A client that only notes what it is asked. */
+function client() {
+    const feeds = [];
+    const calls = [];
+    const open = (name, input, on) => {
+        const feed = { name, input, on, isOpen: true };
+        feeds.push(feed);
+        return () => { feed.isOpen = false; };
+    };
+    const call = (...words) => new Promise((resolve, reject) => calls.push({ words, resolve, reject }));
+    return { feeds, calls, list: open, follow: open, call };
+}
+
+/** Renders one component for each hook, in strict mode, and notes what each render has got. */
+async function mount(...first) {
+    const page = { renders: [], last: [], effects: 0 };
+    function Part({ hook, place }) {
+        page.last[place] = hook();
+        page.renders.push(page.last[place]);
+        useEffect(() => { page.effects += 1; }, []);
+        return null;
+    }
+    const tree = (hooks) => createElement(
+        StrictMode, null, hooks.map((hook, place) => createElement(Part, { hook, place, key: place })));
+    // The components draw nothing, so React needs almost no DOM.
+    globalThis.window = { HTMLIFrameElement: class {} };
+    const root = createRoot({ nodeType: 1, tagName: "DIV", ownerDocument: null, addEventListener() {} });
+    page.show = (...hooks) => act(async () => root.render(tree(hooks)));
+    await page.show(...first);
+    return page;
+}
+
+const empty = { value: undefined, isLive: false, failure: null };
+
+test("equal inputs share one feed, also in strict mode, until the last component goes", async () => {
+    const hub = client();
+    const one = () => useList(hub, "inbox", { at: new Date(5), tags: { a: 1, b: [2] } });
+    const page = await mount(one, () => useList(hub, "inbox", { tags: { b: [2], a: 1 }, at: 5, none: undefined }));
+    assert.equal(page.effects, 4, "strict mode repeats effects");
+    assert.deepEqual(page.last, [empty, empty]);
+    await act(async () => hub.feeds[0].on.value(["a"]));
+    assert.deepEqual(page.last[0], { value: ["a"], isLive: true, failure: null });
+    assert.equal(page.last[0], page.last[1]);
+    await act(async () => hub.feeds[0].on.status("behind"));
+    await page.show(one);
+    assert.deepEqual(page.last[0], { value: ["a"], isLive: false, failure: "behind" });
+    assert.deepEqual(hub.feeds.map(({ input, isOpen }) => [input, isOpen]), [[{ at: 5, tags: { a: 1, b: [2] } }, true]]);
+    await page.show();
+    assert.equal(hub.feeds[0].isOpen, false);
+});
+
+test("no render shows what was followed for another user, input or id", async () => {
+    const hooks = (hub, id) => [() => useList(hub, "inbox", id), () => useLive(hub, "room", id, (_, event) => event)];
+    const [ada, bob] = [client(), client()];
+    const page = await mount(...hooks(ada, "a"));
+    for (const [before, hub, id] of [[ada, bob, "a"], [bob, bob, "b"], [bob, ada, "a"]]) {
+        const feeds = before.feeds.filter(({ isOpen }) => isOpen);
+        await act(async () => feeds.forEach(({ on }) => (on.value ?? on.snapshot)("secret")));
+        assert.deepEqual(page.last.map(({ value }) => value), ["secret", "secret"]);
+        page.renders.length = 0;
+        await page.show(...hooks(hub, id));
+        assert.deepEqual([...new Set(page.renders)], [empty]);
+        assert.deepEqual(feeds.map(({ isOpen }) => isOpen), [false, false]);
+    }
+});
+
+test("a live value applies each event with the latest function, on one feed", async () => {
+    const hub = client();
+    const joining = (gap) => () => useLive(hub, "room", "a", (text, event) => text + gap + event);
+    const page = await mount(joining("-"));
+    const { on } = hub.feeds[0];
+    await act(async () => [on.snapshot("a"), on.event("b")]);
+    await page.show(joining("+"));
+    await act(async () => on.event("c"));
+    assert.deepEqual([page.last[0].value, hub.feeds.length], ["a-b+c", 1]);
+});
+
+test("an input without a JSON form is a failure", async () => {
+    const hub = client();
+    const page = await mount(() => useList(hub, "inbox", { limit: NaN }));
+    assert.deepEqual([page.last[0].failure, hub.feeds], ["unencodableArguments", []]);
+});
+
+test("a command is pending until all calls have ended, and has the error of the last", async () => {
+    const hub = client();
+    const page = await mount(() => useCommand(hub, "add"));
+    const { call } = page.last[0];
+    const results = [];
+    await act(async () => results.push(call("a", 1, { within: 5 }), call("a", 2), call("a", 3)));
+    assert.deepEqual(hub.calls[0].words, ["add", "a", 1, { within: 5 }]);
+    await act(async () => [hub.calls[2].reject("last"), hub.calls[1].reject("earlier")]);
+    assert.deepEqual(page.last[0], { call, isPending: true, error: "last" });
+    await act(async () => hub.calls[0].resolve(7));
+    assert.deepEqual(page.last[0], { call, isPending: false, error: "last" });
+    assert.equal(await results[0], 7);
+    await assert.rejects(results[2], /last/);
+    const other = client();
+    await page.show(() => useCommand(other, "add"));
+    assert.equal(page.last[0].error, null);
+});
+
+test("a server renders the hooks, and connects to nothing", () => {
+    delete globalThis.window;
+    const hub = connect("/hub", { fetch: assert.fail });
+    hub.list = hub.follow = assert.fail;
+    const Page = () => `${useList(hub, "inbox").value} ${useLive(hub, "room", "a", assert.fail).isLive} ${
+        useCommand(hub, "add").isPending}`;
+    assert.equal(renderToString(createElement(Page)), "undefined false false");
+});
