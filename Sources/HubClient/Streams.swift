@@ -15,6 +15,8 @@ actor Streams {
     private let shown = Waiters()
     private var streams: [UUID: Stream] = [:]
     private var isTicking = false
+    /// `false` once a difference has not fitted, so that whatever has spoilt it does not end each stream.
+    private var takesDifferences = true
 
     init(_ connection: Connection, over transport: @escaping Transport) {
         self.connection = connection
@@ -158,7 +160,10 @@ actor Streams {
         #endif
         try Task.checkCancellation()
         for feed in feeds { feed.pending.reopened() }
-        let request = Wire.Stream(follow: feeds.map(\.request), user: connection.user, stream: name.uuidString)
+        let request = Wire.Stream(
+            follow: feeds.map(\.request), user: connection.user, stream: name.uuidString,
+            differences: takesDifferences)
+        var snapshots: [Int: Data] = [:]
         var status = 0
         var parser = EventParser()
         for try await part in transport("stream", try Wire.encode(request), token.text) {
@@ -172,9 +177,18 @@ actor Streams {
             case .data(let data) where status != 200: return Reply(status: status, body: data).fault?.code
             case .data(let data):
                 guard let messages = parser.take(data) else { return "tooLarge" }
-                for message in messages {
+                for var message in messages {
                     let index = try Wire.decode(Int.self, at: "index", in: message.data)
                     guard feeds.indices.contains(index) else { continue }
+                    if message.name == "difference" {
+                        let difference = try? Wire.decode(Difference.self, in: message.data)
+                        guard let data = snapshots[index].flatMap({ difference?.applied(to: $0) }) else {
+                            takesDifferences = false
+                            return nil
+                        }
+                        message = EventParser.Message(name: "snapshot", data: data)
+                    }
+                    if message.name == "snapshot", feeds[index].isList { snapshots[index] = message.data }
                     guard feeds[index].take(message) else { return nil }
                     hasWorked = true
                 }

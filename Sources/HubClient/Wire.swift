@@ -34,6 +34,8 @@ package enum Wire {
         package var user: String?
         /// Replaces the user's stream of this name, whose connection may have died unnoticed.
         package var stream: String?
+        /// Whether the client takes a ``Difference`` in place of a list's snapshot.
+        package var differences: Bool?
     }
 
     /// One live value or list that a stream follows.

@@ -13,6 +13,8 @@ internal import Synchronization
 // 1. The gateway that answers a command sends a signal on the client's channel (`showInLists`).
 // 2. Each of the client's lists hears it, and builds and runs its query again.
 // 3. The list writes the result, and then a `shown` event with the command's key, for which the client waits.
+//
+// A client that asks for it gets a `Difference` from the last result instead, if that is much shorter.
 
 extension Gateway {
     /// Lets clients follow a query. Clients with equal queries share its runs.
@@ -168,6 +170,7 @@ extension FeedWriter {
         _ follower: ListFollower<Found>, show: (Found) throws -> some Encodable, code: (HubError) -> String
     ) async throws {
         var lastHash: Int?
+        var kept: KeptResult?
         while true {
             let lag = try await follower.waitForNews()
             let outdated = ContinuousClock.now - lag
@@ -176,9 +179,13 @@ extension FeedWriter {
                 // If the client was told that the list is behind, send the result even if it has not changed.
                 if stream.lag.end(index) { lastHash = nil }
                 guard let (update, _, keys) = follower.read(again: lastHash == nil) else { return ByteBuffer() }
-                var events = try self.events(of: update, show, code)
-                let hash = events.hashValue
-                if exchange(&lastHash, with: hash) == hash { events = ByteBuffer() }
+                let (snapshot, failure) = try self.news(of: update, show, code)
+                let hash = [snapshot.hashValue, failure.hashValue].hashValue
+                var events = ByteBuffer()
+                if exchange(&lastHash, with: hash) != hash {
+                    if let snapshot { events = shortened(snapshot, after: &kept) }
+                    if let failure { events.writeImmutableBuffer(try event("error", ["code": failure])) }
+                }
                 if !keys.isEmpty { events.writeImmutableBuffer(try event("shown", ["keys": keys])) }
                 stream.failures.withLock { $0[index] = nil }
                 stream.unshown.end(in: index) { update.failure != nil || keys.contains($0) }
@@ -188,27 +195,37 @@ extension FeedWriter {
         }
     }
 
-    /// The events for one update. A snapshot that is not live carries the reason as a code, and an `error` event
-    /// repeats it for clients that know only that event.
-    private func events<Found>(
+    /// The data of the last snapshot that the client has got of a list.
+    private typealias KeptResult = (data: [UInt8], permit: Permit)
+
+    /// Returns a `snapshot` event, or a `difference` from the kept result if that is much shorter.
+    private func shortened(_ snapshot: ByteBuffer, after kept: inout KeptResult?) -> ByteBuffer {
+        let old = kept.take()?.data
+        let view = snapshot.readableBytesView.dropFirst("event: snapshot\ndata: ".utf8.count).dropLast(2)
+        kept = stream.admitResult(bytes: view.count).map { (view.withUnsafeBytes { Array($0) }, $0) }
+        guard let old, let new = kept?.data else { return snapshot }
+        let difference = Difference(from: old, to: new)
+        let short = try? event("difference", ["parts": difference.parts, "check": difference.check])
+        return short.flatMap { $0.readableBytes <= snapshot.readableBytes / 2 ? $0 : nil } ?? snapshot
+    }
+
+    /// The `snapshot` event for one update, and the code for an `error` event. A snapshot that is not live carries the
+    /// reason too, which the `error` event repeats for clients that know only that event.
+    private func news<Found>(
         of update: LiveQuery<Found>.Update, _ show: (Found) throws -> some Encodable, _ report: (HubError) -> String
-    ) throws -> ByteBuffer {
+    ) throws -> (snapshot: ByteBuffer?, failure: String?) {
         var code: String?
         if let failure = update.failure {
             switch failure.code {
             case .nodeStopped: throw failure
             case .undecodableResult: code = Wire.incomplete
             case .fellBehind: code = Wire.behind
-            default: return try event("error", ["code": report(failure)])
+            default: return (nil, report(failure))
             }
         }
-        var events = ByteBuffer()
-        if let found = update.value {
-            var fields: [String: any Encodable] = ["cursor": "", "value": try show(found)]
-            fields["code"] = code
-            events = try event("snapshot", fields)
-        }
-        if let code { events.writeImmutableBuffer(try event("error", ["code": code])) }
-        return events
+        guard let found = update.value else { return (nil, code) }
+        var fields: [String: any Encodable] = ["cursor": "", "value": try show(found)]
+        fields["code"] = code
+        return (try event("snapshot", fields), code)
     }
 }

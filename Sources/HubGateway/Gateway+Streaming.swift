@@ -24,7 +24,7 @@ extension Gateway {
         }
         let name = try GatewayFault.word(wanted.stream ?? UUID().uuidString, in: "stream")
         try check(wanted.user, is: caller)
-        let stream = OpenStream(limits, countedIn: caller.traffic.streams)
+        let stream = OpenStream(limits, countedIn: caller.traffic.streams, sendsDifferences: wanted.differences == true)
         do {
             try quotas.withLock { try $0.open(stream, named: name, of: caller.account) }?.end()
         } catch {

@@ -82,6 +82,9 @@ public struct GatewayLimits: Sendable {
     static let partBytes = 32 << 10
     /// The snapshots that a stream fetches at a time, because a client that stalls keeps them all in memory.
     static let snapshots = 4
+    /// The results of lists that are kept to make differences: the size of the smallest, and the total of one stream
+    /// and of the whole program. Any other list is sent whole.
+    static let keptResultBytes = (least: 1 << 10, stream: 4 << 20, all: 128 << 20)
     static let newIDBurst = 128.0
     static let recentIDs = 512
     /// A user without streams is forgotten after this, and starts with full allowances.

@@ -37,9 +37,27 @@ final class OpenStream: Identifiable, Sendable {
     private let largeChunk = AsyncSemaphore(permits: 1)
     let snapshots = AsyncSemaphore(permits: GatewayLimits.snapshots)
 
-    init(_ limits: GatewayLimits, countedIn traffic: Traffic) {
+    private let sendsDifferences: Bool
+    private let keptBytes = Atomic(0)
+    private static let allKeptBytes = Atomic(0)
+
+    init(_ limits: GatewayLimits, countedIn traffic: Traffic, sendsDifferences: Bool = false) {
         self.limits = limits
         self.traffic = traffic
+        self.sendsDifferences = sendsDifferences
+    }
+
+    /// Asks whether a list may keep a result, to send the next as a difference. It may while it holds the permit.
+    func admitResult(bytes: Int) -> Permit? {
+        let most = GatewayLimits.keptResultBytes
+        guard sendsDifferences, bytes >= most.least else { return nil }
+        let own = keptBytes.add(bytes, ordering: .relaxed).newValue
+        let all = Self.allKeptBytes.add(bytes, ordering: .relaxed).newValue
+        let permit = Permit {
+            self.keptBytes.subtract(bytes, ordering: .relaxed)
+            Self.allKeptBytes.subtract(bytes, ordering: .relaxed)
+        }
+        return own <= most.stream && all <= most.all ? permit : nil
     }
 
     /// Ends the stream. Nothing that is written from now on reaches the client.

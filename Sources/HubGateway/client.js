@@ -601,6 +601,8 @@ class Connection {
         this.current = { text: null, isRejected: true };
         /** @type {Promise<Token> | null} */
         this.renewal = null;
+        /** False once a difference has not fitted, so that whatever has spoilt it does not end each stream. */
+        this.takesDifferences = true;
         this.clock = { now: 0, wall: -Infinity, steady: 0 };
     }
 
@@ -943,15 +945,17 @@ class Party {
      * @returns {Promise<string | null>} The code of a failure, or null if the stream has ended in good order.
      */
     async read(places, stream, signal) {
-        const follow = places.map(({ feed }) => feed);
-        const response = await this.stream.connection.send("stream", { follow, stream }, this.token, signal);
+        const { connection } = this.stream;
+        const body = { follow: places.map(({ feed }) => feed), stream, differences: connection.takesDifferences };
+        const response = await connection.send("stream", body, this.token, signal);
         if (response.status !== 200 || !response.body) return ((await reply(response)).error || lost.error).code;
         const heard = () => {
             if (signal.aborted) return;
             this.heard();
             this.post({ sort: "beat" });
         };
-        for await (const [name, data] of messages(response.body, heard)) {
+        // Members get whole results, so those with an earlier client need not know of differences.
+        for await (const [name, data] of withWholeResults(messages(response.body, heard), connection)) {
             // Once the feeds have changed, their cursors belong to the next stream.
             if (signal.aborted) return null;
             if (!places[data.index]) continue;
@@ -1007,9 +1011,57 @@ function succeeds(handler) {
 }
 
 /**
+ * Parses a stream's events, and turns each `difference` into the `snapshot` that it stands for. Ends at one that does
+ * not fit, so that a new stream brings a snapshot.
+ * @param {AsyncGenerator<[string, string]>} events @param {Connection} connection
+ * @returns {AsyncGenerator<[string, any]>}
+ */
+async function* withWholeResults(events, connection) {
+    /** @type {Map<number, string>} The data of each list's last snapshot. Only a list has an empty cursor. */
+    const snapshots = new Map();
+    for await (const [name, text] of events) {
+        const data = JSON.parse(text);
+        if (name === "snapshot" && data.cursor === "") snapshots.set(data.index, text);
+        if (name !== "difference") {
+            yield [name, data];
+            continue;
+        }
+        const whole = applyDifference(snapshots.get(data.index) || "", data);
+        if (whole === undefined) {
+            connection.takesDifferences = false;
+            return;
+        }
+        snapshots.set(data.index, whole);
+        yield ["snapshot", JSON.parse(whole)];
+    }
+}
+
+/**
+ * Each part is some bytes of the old text, and then a text. `check` is the 32-bit FNV-1a hash of the result.
+ * @param {string} old @param {{ parts: { from: number, count: number, text: string }[], check: number }} difference
+ * @returns {string | undefined} Undefined if the difference was not made for this text.
+ */
+function applyDifference(old, { parts, check }) {
+    if (!Array.isArray(parts)) return undefined;
+    const encoder = new TextEncoder();
+    const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+    const bytes = encoder.encode(old);
+    let whole = "";
+    let hash = 0x811c9dc5;
+    for (const { from, count, text } of parts) {
+        for (const piece of [bytes.subarray(from, from + count), encoder.encode(text)]) {
+            for (const byte of piece) hash = Math.imul(hash ^ byte, 0x01000193);
+            whole += decoder.decode(piece);
+        }
+        if (whole.length > limits.line) return undefined;
+    }
+    return hash >>> 0 === check ? whole : undefined;
+}
+
+/**
  * Cuts a gateway's stream into server-sent events, wherever its chunks end.
  * @param {ReadableStream<Uint8Array>} body @param {() => void} heard
- * @returns {AsyncGenerator<[string, any]>}
+ * @returns {AsyncGenerator<[string, string]>}
  */
 async function* messages(body, heard) {
     const [reader, decoder] = [body.getReader(), new TextDecoder()];
@@ -1024,7 +1076,7 @@ async function* messages(body, heard) {
             if (line.startsWith("event: ")) name = line.slice(7);
             if (line.startsWith("data: ")) data = line.slice(6);
             if (line) continue;
-            if (data) yield [name, JSON.parse(data)];
+            if (data) yield [name, data];
             [name, data] = ["", ""];
         }
     }

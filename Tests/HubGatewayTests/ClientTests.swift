@@ -13,6 +13,7 @@ struct Table: Decodable {
         let answers: [String]
         let end: String
         let after: [String?]?
+        let differences: [Bool]?
         let within: Int?
         let tokens: Int?
 
@@ -89,11 +90,12 @@ struct ClientTests {
     @Test("a live value resumes and ends as the table says", arguments: try Table.shared.get().streams)
     func streams(_ row: Table.Row) async throws {
         let script = try Script(row.answers)
-        let watcher = Watcher("a", script.client)
+        let watcher = Watcher("a", script.client, asList: row.differences != nil)
         try await eventually { script.requests.value.count == row.answers.count }
         try await watcher.shows(row.end)
-        let after = try script.requests.value.map { try Wire.decode(Wire.Stream.self, in: $0.body).follow[0].after }
-        #expect(after == row.after)
+        let requests = try script.requests.value.map { try Wire.decode(Wire.Stream.self, in: $0.body) }
+        #expect(requests.map { $0.follow[0].after } == row.after)
+        if let differences = row.differences { #expect(requests.map(\.differences) == differences) }
         #expect(script.requests.value.last?.token == "\(row.tokens ?? 1)")
     }
 

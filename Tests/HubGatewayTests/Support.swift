@@ -75,9 +75,10 @@ final class Watcher: Sendable {
     private let shown = Shared("")
     private let task: Task<Void, Never>
 
-    init(_ id: String, _ client: GatewayClient) {
+    init(_ id: String, _ client: GatewayClient, asList: Bool = false) {
         task = Task { [shown] in
-            for await state in await client.follow(API.text, of: id) {
+            let list = LiveList<String, String>(API.text.name)
+            for await state in asList ? await client.follow(list, id) : await client.follow(API.text, of: id) {
                 shown.change { $0 = "\(state.value ?? "") \(state.failure ?? "live")" }
             }
         }

@@ -41,19 +41,21 @@ async function call({ answers, end, within, tokens = 1 }) {
     assert.deepEqual(seen, { requests: answers.map(() => first), tokens, token: `Bearer ${tokens}` });
 }
 
-async function stream({ answers, after, end, tokens = 1 }) {
+async function stream({ answers, after, end, differences, tokens = 1 }) {
     const [hub, seen] = scripted(answers);
     let [value, failure] = ["", undefined];
-    const stop = hub.follow("text", "a", {
+    const on = {
         snapshot: (text) => { value = text.normalize(); },
         event: (text) => { value += text.normalize(); },
         status: (code) => { failure = code ?? "live"; },
-    });
+    };
+    const stop = differences ? hub.list("text", "a", { ...on, value: on.snapshot }) : hub.follow("text", "a", on);
     const isDone = () => seen.requests.length === answers.length && `${value} ${failure}` === end;
     for (let tries = 0; tries < 2000 && !isDone(); tries += 1) await sleep(10);
     stop();
     assert.equal(`${value} ${failure}`, end);
     assert.deepEqual(seen.requests.map(({ follow }) => follow[0].after ?? null), after);
+    if (differences) assert.deepEqual(seen.requests.map((request) => request.differences), differences);
     assert.equal(seen.token, `Bearer ${tokens}`);
 }
 
