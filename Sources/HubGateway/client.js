@@ -47,7 +47,8 @@
  *     Without it, a retry after another user has signed in runs again, as theirs.
  * @property {typeof fetch} [fetch] Makes the requests, for instance with credentials for another origin.
  * @property {boolean} [share] Whether tabs with the same URL, user and token share their streams. They do by default,
- *     unless there is a `fetch`, which may add credentials of its own.
+ *     unless there is a `fetch`, which may add credentials of its own. Tabs with different tokens never do, because
+ *     those may give different rights. Over HTTP/1.1, the seventh such tab has the status "waitingForConnection".
  */
 
 /**
@@ -92,6 +93,11 @@ const pendingLimits = { behind: 5, hold: 30, answer: 2, commands: 256 };
 const renewal = { after: 20e3, until: 600e3 };
 /** A member asks a host that has been quiet for so many ticks, and then ousts it. */
 const patience = { tick: 250, ask: 2, oust: 5 };
+/**
+ * Over HTTP/1.1, a browser holds back a request while six others to the server are open, and does not say so. A page's
+ * stream that has had no response for this `time` tells its feeds the `code`.
+ */
+const queued = { time: 3e3, code: "waitingForConnection" };
 const unsent = { error: { code: "unreachable", outcome: "notExecuted", retry: true } };
 const lost = { error: { code: "unreachable", outcome: "unknown", retry: true } };
 const unauthorized = { error: { code: "unauthorized", outcome: "notExecuted", retry: false } };
@@ -738,7 +744,7 @@ class Stream {
     async run(signal) {
         for (let time = limits.gather; await sleep(time, signal); time = pause(this.failures)) {
             this.failures += 1;
-            const failure = await limited(limits.silence, signal, this.read.bind(this)).catch(() => "unreachable");
+            const failure = await limited(limits.silence, signal, this.read.bind(this)).catch(() => this.silence);
             // A token that has merely expired is not worth showing.
             if (!failure || (failure === "unauthorized" && this.failures <= 1)) continue;
             for (const feed of this.feeds) if (!signal.aborted) tell(feed, failure);
@@ -756,9 +762,12 @@ class Stream {
             if (signal.aborted) return resolve(null);
             for (const list of this.lists) list.pending.reopened();
             const party = new Party(this, token, heard, resolve);
-            signal.addEventListener("abort", () => party.leave(running.aborted ? null : "unreachable"));
+            signal.addEventListener("abort", () => party.leave(running.aborted ? null : this.silence));
         });
     }
+
+    /** The code for an attempt that has heard nothing in time. */
+    get silence() { return this.feeds.some(({ failure }) => failure === queued.code) ? queued.code : "unreachable"; }
 
     get lists() { return this.feeds.flatMap(({ list }) => list ? [list] : []); }
 
@@ -778,7 +787,7 @@ class Stream {
         const isFailing = !isCurrent(feed.failure) && feed.failure !== "behind";
         if (feed.list) feed.list.change((pending) => name === "shown" && pending.shown(data.keys, isFailing));
         feed.outputs.take(name, data);
-        this.failures = 0;
+        if (data.code !== queued.code) this.failures = 0;
         return true;
     }
 }
@@ -947,7 +956,11 @@ class Party {
     async read(places, stream, signal) {
         const { connection } = this.stream;
         const body = { follow: places.map(({ feed }) => feed), stream, differences: connection.takesDifferences };
-        const response = await connection.send("stream", body, this.token, signal);
+        const timer = setTimeout(() => {
+            if (signal.aborted || typeof document === "undefined") return;
+            for (const place of places) this.pass(place, "error", { code: queued.code });
+        }, queued.time);
+        const response = await connection.send("stream", body, this.token, signal).finally(() => clearTimeout(timer));
         if (response.status !== 200 || !response.body) return ((await reply(response)).error || lost.error).code;
         const heard = () => {
             if (signal.aborted) return;
@@ -959,12 +972,19 @@ class Party {
             // Once the feeds have changed, their cursors belong to the next stream.
             if (signal.aborted) return null;
             if (!places[data.index]) continue;
-            const { to, feed, index } = places[data.index];
-            if (["snapshot", "event", "end"].includes(name)) feed.after = data.cursor;
-            if (to !== this.id) this.post({ sort: "event", to, event: [name, { ...data, index }] });
-            else if (!this.stream.take(name, { ...data, index })) this.leave(null);
+            if (["snapshot", "event", "end"].includes(name)) places[data.index].feed.after = data.cursor;
+            this.pass(places[data.index], name, data);
         }
         return this.stream.failures === 0 ? null : "unreachable";
+    }
+
+    /**
+     * Gives an event to the member whose feed it is.
+     * @param {{ to: string, index: number }} place @param {string} name @param {object} data
+     */
+    pass({ to, index }, name, data) {
+        if (to !== this.id) this.post({ sort: "event", to, event: [name, { ...data, index }] });
+        else if (!this.stream.take(name, { ...data, index })) this.leave(null);
     }
 }
 
