@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The server of dev/nodes/greedy.mjs. It has the default limits, and exposes costly things of every sort. A token is its
-// user's name.
+// The server of dev/nodes/greedy.mjs and dev/browser/optimistic.mjs. It has the default limits, and exposes costly
+// things of every sort. A token is its user's name.
 
 import Distributed
 import HubClient
@@ -12,15 +12,20 @@ import ProcessHub
 import Synchronization
 
 struct User: Identifiable { let id: String }
+struct Refused: Error, Codable {}
 struct Line: Growing { var text = "", count = 0 }
 
 distributed actor Item: Entity {
     struct State: Codable { var owner = "", rank = 0, text = "" }
 
     static var fields: [Field<State>] { [Field("owner", \.owner), Field("rank", \.rank)] }
+    static var errors: [any (Error & Codable & Sendable).Type] { [Refused.self] }
     var state = State()
 
-    distributed func set(_ new: State) { state = new }
+    distributed func set(_ new: State) throws {
+        if new.text == "refused" { throw Refused() }
+        state = new
+    }
 }
 
 distributed actor Board: Entity, Publishing {
@@ -58,7 +63,7 @@ func exposeLists(on gateway: Gateway<User>, of hub: Hub) throws {
 }
 
 func exposeProcesses(on gateway: Gateway<User>) throws {
-    try gateway[Item.self].expose(Command<Item.State, Nothing, Never>("set"), allow: anyone) { item, new, _ in
+    try gateway[Item.self].expose(Command<Item.State, Nothing, Refused>("set"), allow: anyone) { item, new, _ in
         try await item.set(new)
     }
     let boards = gateway[Board.self]

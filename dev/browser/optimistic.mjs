@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+// Adds rows to a React page with optimistic updates, behind a proxy that delays a round trip by 300 ms. Every frame must
+// have each row once, through a refusal, a deploy and kills. Then it opens seven tabs with a token each.
+//   node dev/browser/optimistic.mjs PROGRAM ADDRESS [CLIENT...]
+// PROGRAM is a built gateway-program, and ADDRESS that of a PostgreSQL database. Each CLIENT is the `client.js` of an
+// earlier release, whose tabs must share a stream with today's.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer, request } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Browser } from "./browser.mjs";
+
+const [program, store, ...earlier] = process.argv.slice(2);
+const env = {
+    ...process.env, PHUB_STORE: store, PHUB_CLUSTER: `optimistic-${Date.now()}`, PHUB_LISTEN: "127.0.0.1:0",
+    PHUB_SECRET: randomUUID() + randomUUID(),
+};
+const nodes = new Set();
+process.on("exit", () => nodes.forEach((node) => node.kill("SIGKILL")));
+
+async function until(what, holds) {
+    for (const end = Date.now() + 60e3; !await holds(); await sleep(20)) assert(Date.now() < end, what);
+}
+
+async function start() {
+    const node = spawn(program, [], { env: { ...env, PHUB_NAME: `n${Date.now()}` } });
+    nodes.add(node);
+    node.on("exit", () => nodes.delete(node));
+    let log = "";
+    for (const stream of [node.stdout, node.stderr]) stream.on("data", (data) => { log += data; });
+    await until("a node listens", () => node.port = log.match(/Server started and listening on 127\.0\.0\.1:(\d+)/)?.[1]);
+}
+
+const files = {
+    "/": `<!doctype html><script type="importmap">{ "imports": { "react": "/module.js" } }</script>
+        <script src="/umd/react.js"></script><script src="/umd/react-dom.js"></script><ul></ul>`,
+    "/module.js": "export const { useCallback, useEffect, useMemo, useRef, useSyncExternalStore } = React;",
+    "/umd/react.js": readFileSync("/usr/share/nodejs/react/umd/react.development.js"),
+    "/umd/react-dom.js": readFileSync("/usr/share/nodejs/react-dom/umd/react-dom.development.js"),
+    "/client.js": readFileSync("Sources/HubGateway/client.js"),
+    "/react.js": readFileSync("Sources/HubGateway/react.js"),
+    ...Object.fromEntries(earlier.map((file, index) => [`/earlier${index}.js`, readFileSync(file)])),
+};
+
+/** Sends each request to the next node. `lose` gets the node of an answer, and returns whether to drop that. */
+const proxy = { turn: 0, streams: 0, differences: 0, lose: () => false };
+const later = (work) => setTimeout(work, 150);
+const server = createServer((asked, answer) => {
+    if (!asked.url.startsWith("/hub")) {
+        answer.setHeader("Content-Type", asked.url === "/" ? "text/html" : "text/javascript");
+        return answer.end(files[asked.url]);
+    }
+    later(() => {
+        const serving = [...nodes].filter(({ port, killed }) => port && !killed);
+        const node = serving[proxy.turn++ % serving.length];
+        const { url: path, method, headers } = asked;
+        const far = request({ host: "127.0.0.1", port: node.port, path, method, headers, agent: false }, (got) => {
+            if (path.endsWith("call") && proxy.lose(node)) return answer.writeHead(502).end();
+            later(() => answer.writeHead(got.statusCode, { "Content-Type": got.headers["content-type"] }));
+            got.on("data", (bytes) => {
+                if (bytes.includes("event: difference")) proxy.differences += 1;
+                later(() => answer.write(bytes));
+            });
+            got.on("close", () => later(() => got.complete ? answer.end() : answer.destroy())).on("error", () => {});
+        });
+        asked.pipe(far.on("error", () => later(() => answer.destroy())));
+        answer.on("close", () => far.destroy());
+    });
+    if (!asked.url.endsWith("stream")) return;
+    proxy.streams += 1;
+    answer.on("close", () => { proxy.streams -= 1; });
+}).listen(0, "127.0.0.1");
+await once(server, "listening");
+const url = `http://127.0.0.1:${server.address().port}/`;
+const browser = await Browser.open("127.0.0.1");
+
+/** Runs in the page. From the first frame after `add`, a row must be there once, until its call fails. */
+async function drawPage() {
+    const { connect } = await import("/client.js");
+    const { useCommand, useList } = await import("/react.js");
+    const hub = connect("/hub", { token: () => "ada" });
+    const wanted = new Set();
+    const page = window.page = { frames: 0, faults: [], outcomes: [], calls: 0 };
+    function Rows() {
+        const { value = [], isLive } = useList(hub, "owned", "ada");
+        const { call } = useCommand(hub, "set");
+        page.isSettled = isLive && !value.some((text) => text.endsWith("?"));
+        page.add = (text, waitsForLists) => {
+            wanted.add(text);
+            const optimistic = { owned: (texts) => [...texts, `${text}?`] };
+            call(`${page.calls++}`, { owner: "ada", rank: 0, text }, { optimistic, waitsForLists })
+                .then(() => "done", ({ outcome }) => wanted.delete(text) && outcome)
+                .then((outcome) => page.outcomes.push(outcome));
+        };
+        return value.map((text, key) => React.createElement("li", { key }, text));
+    }
+    ReactDOM.createRoot(document.querySelector("ul"))
+        .render(React.createElement(React.StrictMode, null, React.createElement(Rows)));
+    (function check() {
+        const rows = [...document.querySelectorAll("li")].map((row) => row.textContent.replace("?", ""));
+        if (`${rows.sort()}` !== `${[...wanted].sort()}`) page.faults.push([rows.length, wanted.size]);
+        page.frames += 1;
+        requestAnimationFrame(check);
+    })();
+}
+
+let added = 0;
+const add = () => browser.run((text, waits) => page.add(text, waits), `row ${++added} ${"é".repeat(60)}`, added % 3 > 0);
+
+async function check(what) {
+    await until(what, () => browser.run(() => page.outcomes.length === page.calls && page.isSettled));
+    const { frames, faults, outcomes } = await browser.run(() => page);
+    assert.deepEqual([faults, outcomes.filter((outcome) => outcome !== "done")], [[], ["refused"]]);
+    console.log(`✔ ${what}: ${added} rows, ${frames} frames`);
+}
+
+/** Adds rows, some of whose commands overlap, for as long as `work` takes. */
+async function during(what, work) {
+    let isOver = false;
+    const done = work().finally(() => { isOver = true; });
+    while (!isOver) await add().then(() => sleep(added % 4 === 0 ? 900 : 120));
+    await done;
+    await check(what);
+}
+
+async function follow(client, token) {
+    const tab = await browser.tab(url);
+    await tab.until("the page", () => location.port && document.readyState === "complete");
+    await tab.run(async (client, token) => {
+        window.seen = { failures: [] };
+        window.hub = (await import(client)).connect("/hub", { token: () => token });
+        hub.list("owned", "ada", { value: (texts) => { seen.count = texts.length; }, status: (code) => seen.failures.push(code) });
+    }, client, token);
+    return tab;
+}
+
+const hasAll = (tab) => tab.until("all rows", (count) => seen.count === count, added);
+
+async function shareStream(clients) {
+    const tabs = [];
+    for (const client of clients) await hasAll(tabs[tabs.push(await follow(client, "bob")) - 1]);
+    await until("the tabs have one stream", () => proxy.streams === 1);
+    await tabs[1].run((id) => hub.call("set", id, { owner: "ada", rank: 0, text: id }), `shared ${++added}`);
+    for (const tab of tabs) await hasAll(tab);
+    for (const tab of tabs) await tab.close();
+    console.log(`✔ ${clients[1]} shares the stream of ${clients[0]}`);
+}
+
+try {
+    await start();
+    await start();
+    await browser.goto(url);
+    await browser.until("the page", () => window.ReactDOM);
+    await browser.run(drawPage);
+    await until("the list is live", () => browser.run(() => page.isSettled));
+    await browser.run(() => page.add("refused"));
+    await during("a refusal", () => sleep(3e3));
+    await during("a deploy", async () => {
+        for (const node of [...nodes]) {
+            await start();
+            node.kill("SIGTERM");
+            await once(node, "exit");
+        }
+    });
+    for (let round = 0; round < 3; round += 1) {
+        await during("kill -9 of a node whose answer is on its way", async () => {
+            await start();
+            await sleep(2e3);
+            await new Promise((done) => { proxy.lose = (node) => { proxy.lose = () => false; done(); return node.kill("SIGKILL"); }; });
+            await sleep(2e3);
+        });
+    }
+    assert.ok(proxy.differences > 0);
+    await browser.goto("about:blank");
+
+    for (const other of ["/client.js", ...earlier.map((_, index) => `/earlier${index}.js`)]) {
+        await shareStream(["/client.js", other]);
+        if (other !== "/client.js") await shareStream([other, "/client.js"]);
+    }
+
+    // The seventh page is loaded first, because it needs a connection too.
+    const seventh = await browser.tab(url);
+    await seventh.until("the page", () => location.port && document.readyState === "complete");
+    await seventh.run(async () => { window.client = await import("/client.js"); });
+    const tabs = [];
+    while (tabs.length < 6) await hasAll(tabs[tabs.push(await follow("/client.js", `tab${tabs.length}`)) - 1]);
+    await seventh.run(() => {
+        window.seen = { failures: [] };
+        const handlers = { value: (texts) => { seen.count = texts.length; }, status: (code) => seen.failures.push(code) };
+        client.connect("/hub", { token: () => "tab6" }).list("owned", "ada", handlers);
+    });
+    await seventh.until("the seventh tab says why it waits", () => seen.failures.length > 0);
+    // Longer than an attempt may be silent.
+    await sleep(33e3);
+    await tabs[0].close();
+    await hasAll(seventh);
+    assert.deepEqual(await seventh.run(() => seen.failures), ["waitingForConnection", null]);
+    console.log("✔ the seventh tab says why it waits, and goes on when another closes");
+    assert.deepEqual(browser.errors.filter((error) => !error.startsWith("Failed to load resource")), []);
+} finally {
+    await browser.close();
+}
+process.exit(0);
