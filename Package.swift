@@ -209,7 +209,10 @@ let package = Package(
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            resources: [.embedInCode("client.js")], swiftSettings: settings),
+            resources: [
+                "client.js", "react.js", "TypeScript/client.d.ts", "TypeScript/react.d.ts", "TypeScript/swift.d.ts",
+            ].map { .embedInCode($0) },
+            swiftSettings: settings),
         .target(
             name: "HubAdmin",
             dependencies: [
@@ -370,7 +373,7 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            exclude: ["cases.json", "cases.mjs", "OutboxFormat1"], swiftSettings: settings),
+            exclude: ["cases.json", "cases.mjs", "OutboxFormat1", "TypeScript/page.mts"], swiftSettings: settings),
         .testTarget(
             name: "HubMetricsTests",
             dependencies: [

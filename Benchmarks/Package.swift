@@ -94,7 +94,10 @@ let package = Package(
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            resources: [.embedInCode("client.js")], swiftSettings: settings),
+            resources: [
+                "client.js", "react.js", "TypeScript/client.d.ts", "TypeScript/react.d.ts", "TypeScript/swift.d.ts",
+            ].map { .embedInCode($0) },
+            swiftSettings: settings),
         .target(name: "Harness", swiftSettings: settings),
         .target(
             name: "Baselines",

@@ -13,7 +13,8 @@ public import ServiceLifecycle
 ///
 /// The program has the same flags, variables, configuration file and exit codes as `phub node`, and works with every
 /// `phub` command; `--help` lists the flags. With `check-release` as its first argument, it runs no node, and exits
-/// after `Hub.checkRelease`. With `schema`, it prints what the release stores, sends and exposes.
+/// after `Hub.checkRelease`. With `schema`, it prints what the release stores, sends and exposes. With
+/// `typescript`, it writes the client for pages, with the types of its gateway.
 public enum HubNodeCommand {
     /// Runs a node with one hub, configured from the command line, until a signal asks it to leave. Exits the program
     /// if the arguments are invalid or the node fails.
@@ -51,8 +52,8 @@ public enum HubNodeCommand {
     ///   - directory: lets the program run without settings. A node that has no other store keeps its processes in a
     ///     folder of its name in this directory. Without a name, seeds and DNS names, it is called `local`.
     ///   - configure: configures the hub, as for ``main(_:_:)``.
-    ///   - services: makes the services. It runs before the node does, so it must not call a process. For a schema, it
-    ///     runs with a hub that never starts, and the services are not run.
+    ///   - services: makes the services. It runs before the node does, so it must not call a process. For a schema or
+    ///     TypeScript, it runs with a hub that never starts, and the services are not run.
     public static func main(
         _ hub: HubID, release: String? = nil, directory: String? = nil,
         _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void,
@@ -91,6 +92,8 @@ public enum HubNodeCommand {
                 try await command.compare(path, with: schema)
             }
         case PrintSchemaCommand.name: await PrintSchemaCommand.runAndExit { try await $0.print(schema) }
+        case TypeScriptCommand.name:
+            await TypeScriptCommand.runAndExit { try await $0.write(hub, configure) { _ = try await services($0) } }
         default: break
         }
         do {
@@ -110,7 +113,8 @@ private struct ProgramCommand: ParsableCommand {
         commandName: CommandLine.arguments.first?.split(separator: "/").last.map(String.init),
         abstract: "Runs a node that joins a cluster.",
         discussion: NodeOptions.discussion
-            + "\n\nTo check this release before a deploy, see check-release --help and schema --help.",
+            + "\n\nTo check this release before a deploy, see check-release --help and schema --help. "
+            + "For the types of a page, see typescript --help.",
         version: ThisProgram.version)
 
     @OptionGroup var options: NodeOptions

@@ -44,7 +44,7 @@ struct PrintSchemaCommand: ParsableCommand {
         }
     }
 
-    private static func complain(_ text: String) {
+    static func complain(_ text: String) {
         try? FileHandle.standardError.write(contentsOf: Data("phub: \(text)\n".utf8))
     }
 }

@@ -36,6 +36,20 @@ extension Gateway.Processes {
     }
 }
 
+extension Gateway {
+    /// Declares a signal that only processes send, so that the release schema and a page's TypeScript have its type.
+    ///
+    /// A client that sends it gets the code `forbidden`. A signal that you expose is already declared.
+    ///
+    /// - Throws: `HubError` if the name is invalid or already exposed.
+    public func declare<Value>(_ signal: Signal<Value>) throws(HubError) {
+        let endpoint = SignalEndpoint(
+            decode: { _ in throw GatewayFault.forbidden }, reach: { _, _ in throw GatewayFault.forbidden })
+        try add(signal.name, .signal(endpoint))
+        describe(.signal, signal.name, [.output: Value.self])
+    }
+}
+
 extension ProcessContext {
     /// Sends a declared signal to those who follow the process now.
     ///

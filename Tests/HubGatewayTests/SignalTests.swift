@@ -135,6 +135,15 @@ struct SignalTests {
         }
     }
 
+    @Test("no client can send a signal that is only declared")
+    func declared() async throws {
+        try await Site.run { site throws in
+            try site.gateway.declare(Studio.note)
+            let batch = "{'client':'c','sent':0,'signals':[{'name':'note','id':'s','value':1}]}"
+            #expect(try await site.post(batch, to: "signal").contains("['forbidden']"))
+        }
+    }
+
     @Test("a name or a value that no client could read is refused")
     func values() {
         let cases: [(String, any Encodable, HubError.Code)] = [

@@ -45,6 +45,12 @@ struct SchemaCommandTests {
         #expect(end.status == status && end.output.contains(words), "\(end.output)")
     }
 
+    @Test("a program without a gateway has no TypeScript")
+    func typeScript() async throws {
+        let end = try await run("typescript", "--to", "/dev/null/hub")
+        #expect(end.status == 64 && end.output.contains("exposes nothing to pages"), "\(end.output)")
+    }
+
     @Test("a store beside the file is refused, because it would not be checked")
     func store() async throws {
         let end = try await run("check-release", "--against", "schema.txt", "--store", "data")

@@ -21,6 +21,7 @@ public struct Need: Sendable {
     public static let pgbouncer = Need(isMet: isInPath("pgbouncer", or: ["/usr/sbin"]), advice: "install pgbouncer")
     public static let python = Need(isMet: isInPath("python3"), advice: "install python3")
     public static let nodeJS = Need(isMet: isInPath("node"), advice: "install nodejs")
+    public static let typeScript = Need(isMet: isInPath("tsc"), advice: "install node-typescript")
     public static let openSSL = Need(advice: "install openssl 3") {
         (try? await RunningProgram.output(of: ["openssl", "version"]))?.hasPrefix("OpenSSL 3") == true
     }

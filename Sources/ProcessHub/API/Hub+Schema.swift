@@ -37,10 +37,13 @@ extension Hub {
         declarations += configuration.jobs.map {
             SchemaDeclaration(.job, $0.name, [SchemaEntry(.times, value: $0.times.description)])
         }
-        declarations += reader.declarations(of: hub.runtime.exposed.withLock { $0 ?? [] })
+        declarations += reader.declarations(of: hub.exposedCalls)
         return reader.schema(of: declarations)
     }
 
     /// Records a call that a gateway exposes, if this hub was created to build a schema.
     package func noteExposed(_ call: ExposedCall) { runtime.exposed.withLock { $0?.append(call) } }
+
+    /// The calls that ``noteExposed(_:)`` has recorded.
+    package var exposedCalls: [ExposedCall] { runtime.exposed.withLock { $0 ?? [] } }
 }

@@ -15,7 +15,8 @@ struct BodyProgram {
     struct Mishap: Error {}
 
     static func main() async throws {
-        guard let role = CommandLine.arguments.dropFirst().first, !["schema", "check-release"].contains(role) else {
+        let commands = ["schema", "check-release", "typescript"]
+        guard let role = CommandLine.arguments.dropFirst().first, !commands.contains(role) else {
             return await runFromVariables()
         }
         let logger = Logger(label: "body") { StreamLogHandler.standardError(label: $0) }
