@@ -30,7 +30,9 @@ struct StarterTests {
         let tutorial = try Repository.text(of: "Sources/ProcessHub/ProcessHub.docc/GettingStarted.md")
         #expect(tutorial.replacing(", Cart.self", with: "").contains(main))
 
-        #expect(try text("schema.txt") == Repository.text(of: "Examples/starter/schema.txt"))
+        for file in ["schema.txt", "jsconfig.json", "types/api.d.ts", "types/client.d.ts"] {
+            #expect(try text(file) == Repository.text(of: "Examples/starter/\(file)"))
+        }
 
         let secrets = try text(".env")
         #expect(try await new(folder).output.contains("is not empty"))

@@ -22,7 +22,10 @@ NODE_PATH=/usr/share/nodejs node dev/checks/hooks.mjs
 # The starter's page, against the client's types.
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
     Examples/starter/public/app.js
-tsc --project dev/checks/starter-tsconfig.json
+tsc --project Examples/starter/jsconfig.json
+
+# The declarations that the command `typescript` writes, against the scripts that they describe.
+tsc --project dev/checks/declarations-tsconfig.json
 
 # The typed scripts.
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \

@@ -2,7 +2,8 @@
 
 import { connect } from "/hub/v1/client.js";
 
-/** @typedef {{ id: number, text: string }} Note */
+// jsconfig.json gives this import the types in the folder `types`, which the program writes.
+/** @typedef {import("/hub/v1/client.js").Note} Note */
 
 /** @param {string} id */
 const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -40,7 +41,7 @@ function showNotebook({ user, token }) {
     const hub = connect("/hub", { user, token: () => token });
     const input = /** @type {HTMLInputElement} */ (element("text"));
 
-    /** @param {import("/hub/v1/client.js").CallError} error */
+    /** @param {import("/hub/v1/client.js").ErrorOf} error */
     function explain({ code, outcome, value }) {
         if (code === "unauthorized") signOut();
         else if (outcome === "refused") complain(value.why);
@@ -69,7 +70,6 @@ function showNotebook({ user, token }) {
     });
 
     hub.list("notes.fullest", {}, {
-        /** @param {{ notes: number, isMine: boolean }[]} ranks */
         value(ranks) {
             const texts = ranks.map(({ notes, isMine }) => isMine ? `${notes} (yours)` : `${notes}`);
             element("fullest").textContent = texts.join(", ");
