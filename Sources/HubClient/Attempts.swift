@@ -75,7 +75,9 @@ struct Attempts {
         guard let fault = reply.fault, fault.outcome != .executed else { return nil }
         if fault.outcome == .unknown { isInDoubt = true }
         // A rejected token is renewed and tried once more, or without limit for a queued command.
-        let repeats = fault.code == "unauthorized" ? isQueued || !hadFreshToken : fault.retry
+        var repeats = fault.code == "unauthorized" ? isQueued || !hadFreshToken : fault.retry
+        // A queued command outlasts a rollback, and waits for the release that has its name.
+        if isQueued, fault.code == "unknownMethod" { repeats = true }
         if fault.code == "overloaded" { failures = max(failures, ClientLimits.overloadedFailures) }
         let pause = ClientLimits.pause(after: failures, chance: chance)
         failures += 1

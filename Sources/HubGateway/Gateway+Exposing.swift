@@ -219,9 +219,8 @@ extension Gateway.Processes {
         let fetch = isCommand ? nil : try await caller.traffic.requests.beginFetch(inDebt: excess)
         defer { fetch?.leave() }
         do {
-            let age = call.born.map { Date().timeIntervalSince1970 - Double($0) / 1_000 } ?? 0
             func timed() async throws -> Output { try await caller.stopwatch.time { try await run(process, input) } }
-            let output = try await gateway.hub.withRequest(to: process.id, of: Kind.kind, age: .seconds(age)) {
+            let output = try await gateway.hub.withRequest(to: process.id, of: Kind.kind, age: call.age) {
                 try await withCallDeadline(GatewayLimits.requestTime) {
                     // Attach the user's id to the call only if an entity's history may record it.
                     guard gateway.hub.namesOrigins || (Kind.self as? any Entity.Type)?.history != nil else {
@@ -240,6 +239,7 @@ extension Gateway.Processes {
     /// The command's idempotency key, scoped to its user, and the time of its first attempt. No part of the key
     /// contains a space, so two users cannot produce the same key.
     private static func key(of call: Wire.Call, from caller: Gateway.Caller) throws(GatewayFault) -> (String, Date) {
+        if call.key == nil { throw .wrong("key", needs: "a key, because it is a command: call it, and do not read it") }
         let key = try GatewayFault.word(call.key, in: "key")
         guard let birth = call.born, birth >= 0 else { throw .wrong("born", needs: "the milliseconds since 1970") }
         let born = Date(timeIntervalSince1970: Double(birth) / 1_000)

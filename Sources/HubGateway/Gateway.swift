@@ -15,6 +15,11 @@ internal import Synchronization
 /// It serves only what you expose. Any node's gateway can serve any request. The text of a user's `id` must never
 /// change or pass to another user. It may have 140 bytes, of which those outside printable ASCII count thrice.
 ///
+/// Expose everything before the server starts, and the same names on all nodes of one release that serve one URL. While
+/// all members run one release, clients are told not to repeat a call whose name this gateway lacks.
+///
+/// To serve it beside another web framework, use ``GatewayServer``.
+///
 /// ## Metrics
 ///
 /// Each exposed name has metrics with the labels `hub`, `name` and `sort`, so bootstrap your backend first.
@@ -59,6 +64,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     let meters = Mutex<[String: EndpointMeter]>([:])
     let attendance = Attendance()
     let quotas: Mutex<Quotas<OpenStream>>
+    private let exposure = Mutex(Exposure())
     private let groups = Mutex<[GroupLimit<User>]>([])
     private let logRate = Throttle(rate: GatewayLimits.logLinesPerSecond, burst: GatewayLimits.logLinesPerSecond)
     /// Apart from `logRate`, so that the mistakes of clients cannot hide the failures of the server.
@@ -125,6 +131,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
             guard endpoints[name] == nil else { throw mistake("\(name) is exposed twice") }
             endpoints[name] = endpoint
         }
+        exposure.withLock { $0.exposed(at: .now) }
         let meter = sort.map { hub.meter(of: name, $0) }
         meters.withLock { $0[name] = meter }
     }
@@ -147,6 +154,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         -> Caller
     {
         guard let user else { throw GatewayFault.unauthorized }
+        exposure.withLock { $0.served() }
         let account = Self.account(of: user.id.description)
         guard account.isWord(atMost: GatewayLimits.userBytes) else {
             var fault = GatewayFault.forbidden
@@ -178,7 +186,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         try check(call.user, is: caller)
         let meter = meters.withLock { $0[call.name] }
         do {
-            guard case .call(let run) = endpoints.withLock({ $0[call.name] }) else { throw GatewayFault.unknownName }
+            guard case .call(let run) = endpoints.withLock({ $0[call.name] }) else { throw refusal(ofUnknown: call) }
             let answer = try await run(call, json, caller)
             let time = caller.arrived.duration(to: .now)
             let awaitsLists = showInLists(call, of: caller, answeredIn: time)
@@ -189,6 +197,19 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
             meter?.record(fault.result, in: .now - caller.arrived, caller.stopwatch)
             return report(fault, of: call.name, to: caller.logger).response
         }
+    }
+
+    /// Refuses a call whose name is not exposed, and tells its client to stop if no member has the name either.
+    private func refusal(ofUnknown call: Wire.Call) -> GatewayFault {
+        // Up to 1.4, an app's outbox gives up a command that it is told not to repeat. One that has been waiting for
+        // its name goes on waiting.
+        let hasWaited = call.age > GatewayLimits.waitingCommand
+        let hasAllNames = exposure.withLock { $0.isComplete(at: .now, after: limits.exposingTime) }
+        // A node that is not ready may not know all members.
+        let isCertain = hasAllNames && hub.isFullyDeployed && hub.node.whyNotReady == nil
+        var fault = GatewayFault.unknownName
+        fault.wire.retry = hasWaited || !isCertain
+        return fault
     }
 
     /// Refuses a request whose body names another user than its token does.
@@ -236,6 +257,11 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         logger.warning("a client's request failed", metadata: metadata)
         return fault
     }
+}
+
+extension Wire.Call {
+    /// The time since a command's first attempt; zero for a read.
+    var age: Duration { .seconds(born.map { Date().timeIntervalSince1970 - Double($0) / 1_000 } ?? 0) }
 }
 
 extension UInt8 {

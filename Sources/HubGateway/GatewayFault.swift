@@ -35,7 +35,7 @@ struct GatewayFault: Error {
     static let bad = Self(.badRequest, "badRequest")
     static let unauthorized = Self(.unauthorized, "unauthorized")
     static let forbidden = Self(.forbidden, "forbidden")
-    /// Retryable, because a deploy in progress may be adding the name.
+    /// Retryable, because a deploy in progress may be adding the name. A call is told if that is not so.
     static let unknownName = Self(.badRequest, "unknownMethod", retry: true)
         .with(Mistake(why: "nothing with this name is exposed on this route"))
     static let tooMany = Self(.tooManyRequests, "tooManyRequests", retry: true)

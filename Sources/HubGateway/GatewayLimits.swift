@@ -54,6 +54,8 @@ public struct GatewayLimits: Sendable {
     /// The lifetime of a stream that makes its user count as present at an entity. With the presence lease that
     /// follows, a vanished user is noticed within a minute.
     var presenceTime = Duration.seconds(35)
+    /// For this long after a name is exposed, the gateway expects more.
+    var exposingTime = Duration.seconds(1)
     private var chosenBytesPerSecond: Int?
     private var chosenListsPerUser: Int?
 
@@ -114,6 +116,8 @@ public struct GatewayLimits: Sendable {
     static let keyBytes = 40
     /// How far the clocks of two gateways may differ without delaying a command.
     static let skewSeconds = 1.0
+    /// A command that is older than this has been repeated, or has waited in an outbox.
+    static let waitingCommand = Duration.seconds(5)
     /// A connection that accepts no data for this many heartbeats is closed.
     static let stalledBeats = 3
     /// The heartbeat of a stream that makes its user present.

@@ -101,7 +101,7 @@ struct Site: Sendable {
     static func run(
         nodes: Int = 1, allowsTransactions: Bool = false, isOnHost: Bool = false,
         limits change: (inout GatewayLimits) -> Void = { _ in },
-        body: (Site) async throws -> Void
+        release: @escaping @Sendable () -> String? = { nil }, body: (Site) async throws -> Void
     ) async throws {
         var limits = GatewayLimits()
         change(&limits)
@@ -110,6 +110,7 @@ struct Site: Sendable {
         try await withTestCluster(nodes: nodes, store: .shared, options: options) {
             $0.processes = [Pad.self, Lounge.self, Studio.self, Chore.self]
             $0.activities = [Dictate.self]
+            $0.release = release()
             $0.allowsTransactions = allowsTransactions
             if allowsTransactions { $0.processes += [Jar.self, Snail.self] }
         } body: { cluster in
