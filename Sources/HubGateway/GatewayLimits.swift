@@ -118,6 +118,8 @@ public struct GatewayLimits: Sendable {
     static let skewSeconds = 1.0
     /// A command that is older than this has been repeated, or has waited in an outbox.
     static let waitingCommand = Duration.seconds(5)
+    /// How long a browser may keep the answer to a preflight request.
+    static let preflightSeconds = 600
     /// A connection that accepts no data for this many heartbeats is closed.
     static let stalledBeats = 3
     /// The heartbeat of a stream that makes its user present.
