@@ -29,6 +29,6 @@ tsc --project dev/checks/declarations-tsconfig.json
 
 # The typed scripts.
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
-    --env node --parser-options ecmaVersion:2020 dev/nodes/greedy.mjs
+    --env node --parser-options ecmaVersion:2020 dev/nodes/{fox,greedy}.mjs
 tsc --noEmit --allowJs --checkJs --strict --typeRoots dev/checks --target es2020 --lib es2020,dom dev/checks/node.d.ts \
-    dev/nodes/greedy.mjs
+    dev/nodes/{fox,greedy}.mjs

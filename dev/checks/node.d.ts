@@ -19,21 +19,27 @@ declare const process: {
 };
 
 declare module "node:child_process" {
-    export function spawn(program: string, words: string[], options: object): {
+    export function spawn(program: string, words: string[], options?: object): {
         pid: number;
         stdout: NodeStream;
         stderr: NodeStream;
-        kill(signal: number): void;
+        kill(signal: number | string): void;
         on(event: "exit", listener: (code: number | null) => void): void;
     };
 }
 
 declare module "node:fs" {
+    export function mkdtempSync(prefix: string): string;
     export function readFileSync(path: string, encoding: "utf8"): string;
+    export function rmSync(path: string, options: object): void;
 }
 
 declare module "node:http" {
     export function request(options: object, answered: (response: NodeStream) => void): NodeStream;
+}
+
+declare module "node:os" {
+    export function tmpdir(): string;
 }
 
 declare module "node:timers/promises" {

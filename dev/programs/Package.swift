@@ -28,6 +28,9 @@ let package = Package(
             traits: [.defaults, .trait(name: "Postgres", condition: .when(traits: ["Postgres"]))]),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
+        .package(url: "https://github.com/swhitty/FlyingFox", from: "0.27.1"),
+        .package(url: "https://github.com/apple/swift-http-types", from: "1.4.0"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],
@@ -45,6 +48,16 @@ let package = Package(
             name: "etcd-program",
             dependencies: common + ["TestEtcd", .product(name: "HubEtcd", package: "swift-process-hub")],
             swiftSettings: settings),
+        .executableTarget(
+            name: "fox-program",
+            dependencies: ["ProcessHub", "HubClient", "HubCommand", "HubGateway"].map {
+                .product(name: $0, package: "swift-process-hub")
+            } + [
+                .product(name: "FlyingFox", package: "FlyingFox"),
+                .product(name: "FlyingSocks", package: "FlyingFox"),
+                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ]),
         .executableTarget(
             name: "gateway-program",
             dependencies: ["ProcessHub", "HubClient", "HubCommand", "HubGateway"].map {
