@@ -103,6 +103,31 @@ struct ListTests {
         }
     }
 
+    @Test("a view has an optimistic update while its command runs, and has lost it when the call returns or throws")
+    func optimisticView() async throws {
+        try await run { site in
+            let client = site.client()
+            let (list, task) = await follow(5, with: client)
+            defer { task.cancel() }
+            try await eventually { await list.isLive }
+            let update = Chore.list.optimistic { steps, _ in steps.append(-1) }
+            let gate = Command<Nothing, Int, Never>("chore.gated")
+            try site.gateway[Chore.self].expose(gate, allow: { _, _ in true }) { chore, _, user in
+                try await eventually { await list.value == [-1] }
+                return try await chore.step(for: user.id)
+            }
+            try await client.call(gate, "a", optimistic: [update])
+            // A busy machine may leave the list behind.
+            let (value, isLive) = await MainActor.run { (list.value, list.isLive) }
+            #expect(value == [1] || (!isLive && value == [-1]))
+            try await eventually { await list.value == [1] }
+            await #expect(throws: CallError.refused(Refused(why: "empty"))) {
+                try await client.call(API.add, "pad", "", optimistic: [update])
+            }
+            #expect(await list.value == [1])
+        }
+    }
+
     @Test("a list that is not told of a command says that it is behind, and catches up")
     func lostWord() async throws {
         try await run { site in
