@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Adds rows to a React page with optimistic updates, behind a proxy that delays a round trip by 300 ms. Every frame must
-// have each row once, through a refusal, a deploy and kills. Then it opens seven tabs with a token each.
+// Adds rows to a React page with optimistic updates, behind a proxy that delays a round trip by 300 ms. Every frame
+// must have each row once, through a refusal, a deploy and kills. Then it opens seven tabs with a token each.
 //   node dev/browser/optimistic.mjs PROGRAM ADDRESS [CLIENT...]
 // PROGRAM is a built gateway-program, and ADDRESS that of a PostgreSQL database. Each CLIENT is the `client.js` of an
 // earlier release, whose tabs must share a stream with today's.
+// @ts-check
+/* global React, ReactDOM, client, hub, page, seen */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -23,7 +25,7 @@ const nodes = new Set();
 process.on("exit", () => nodes.forEach((node) => node.kill("SIGKILL")));
 
 async function until(what, holds) {
-    for (const end = Date.now() + 60e3; !await holds(); await sleep(20)) assert(Date.now() < end, what);
+    for (const end = Date.now() + 60e3; !await holds(); await sleep(20)) assert.ok(Date.now() < end, what);
 }
 
 async function start() {
@@ -32,7 +34,9 @@ async function start() {
     node.on("exit", () => nodes.delete(node));
     let log = "";
     for (const stream of [node.stdout, node.stderr]) stream.on("data", (data) => { log += data; });
-    await until("a node listens", () => node.port = log.match(/Server started and listening on 127\.0\.0\.1:(\d+)/)?.[1]);
+    const port = () => (log.match(/Server started and listening on 127\.0\.0\.1:(\d+)/) || [])[1];
+    await until("a node listens", port);
+    Object.assign(node, { port: port() });
 }
 
 const files = {
@@ -47,7 +51,7 @@ const files = {
 };
 
 /** Sends each request to the next node. `lose` gets the node of an answer, and returns whether to drop that. */
-const proxy = { turn: 0, streams: 0, differences: 0, lose: () => false };
+const proxy = { turn: 0, streams: 0, differences: 0, lose: /** @type {(node: any) => boolean} */ (() => false) };
 const later = (work) => setTimeout(work, 150);
 const server = createServer((asked, answer) => {
     if (!asked.url.startsWith("/hub")) {
@@ -80,11 +84,11 @@ const browser = await Browser.open("127.0.0.1");
 
 /** Runs in the page. From the first frame after `add`, a row must be there once, until its call fails. */
 async function drawPage() {
-    const { connect } = await import("/client.js");
-    const { useCommand, useList } = await import("/react.js");
-    const hub = connect("/hub", { token: () => "ada" });
+    const modules = await Promise.all(["/client.js", "/react.js"].map((path) => import(path)));
+    const [{ connect }, { useCommand, useList }] = modules;
+    window.hub = connect("/hub", { token: () => "ada" });
     const wanted = new Set();
-    const page = window.page = { frames: 0, faults: [], outcomes: [], calls: 0 };
+    window.page = { frames: 0, faults: [], outcomes: [], calls: 0 };
     function Rows() {
         const { value = [], isLive } = useList(hub, "owned", "ada");
         const { call } = useCommand(hub, "set");
@@ -100,16 +104,17 @@ async function drawPage() {
     }
     ReactDOM.createRoot(document.querySelector("ul"))
         .render(React.createElement(React.StrictMode, null, React.createElement(Rows)));
-    (function check() {
-        const rows = [...document.querySelectorAll("li")].map((row) => row.textContent.replace("?", ""));
+    (function checkFrame() {
+        const rows = [...document.querySelectorAll("li")].map((row) => `${row.textContent}`.replace("?", ""));
         if (`${rows.sort()}` !== `${[...wanted].sort()}`) page.faults.push([rows.length, wanted.size]);
         page.frames += 1;
-        requestAnimationFrame(check);
+        requestAnimationFrame(checkFrame);
     })();
 }
 
 let added = 0;
-const add = () => browser.run((text, waits) => page.add(text, waits), `row ${++added} ${"é".repeat(60)}`, added % 3 > 0);
+const nextText = () => `row ${++added} ${"é".repeat(60)}`;
+const add = () => browser.run((text, waits) => page.add(text, waits), nextText(), added % 3 > 0);
 
 async function check(what) {
     await until(what, () => browser.run(() => page.outcomes.length === page.calls && page.isSettled));
@@ -127,14 +132,24 @@ async function during(what, work) {
     await check(what);
 }
 
-async function follow(client, token) {
+/** Runs in a tab that has imported a client. */
+function followList(token) {
+    window.seen = { failures: [] };
+    window.hub = client.connect("/hub", { token: () => token });
+    const value = (texts) => { seen.count = texts.length; };
+    hub.list("owned", "ada", { value, status: (code) => seen.failures.push(code) });
+}
+
+async function openTab(file) {
     const tab = await browser.tab(url);
     await tab.until("the page", () => location.port && document.readyState === "complete");
-    await tab.run(async (client, token) => {
-        window.seen = { failures: [] };
-        window.hub = (await import(client)).connect("/hub", { token: () => token });
-        hub.list("owned", "ada", { value: (texts) => { seen.count = texts.length; }, status: (code) => seen.failures.push(code) });
-    }, client, token);
+    await tab.run(async (path) => { window.client = await import(path); }, file);
+    return tab;
+}
+
+async function follow(file, token) {
+    const tab = await openTab(file);
+    await tab.run(followList, token);
     return tab;
 }
 
@@ -142,7 +157,7 @@ const hasAll = (tab) => tab.until("all rows", (count) => seen.count === count, a
 
 async function shareStream(clients) {
     const tabs = [];
-    for (const client of clients) await hasAll(tabs[tabs.push(await follow(client, "bob")) - 1]);
+    for (const file of clients) await hasAll(tabs[tabs.push(await follow(file, "bob")) - 1]);
     await until("the tabs have one stream", () => proxy.streams === 1);
     await tabs[1].run((id) => hub.call("set", id, { owner: "ada", rank: 0, text: id }), `shared ${++added}`);
     for (const tab of tabs) await hasAll(tab);
@@ -170,7 +185,13 @@ try {
         await during("kill -9 of a node whose answer is on its way", async () => {
             await start();
             await sleep(2e3);
-            await new Promise((done) => { proxy.lose = (node) => { proxy.lose = () => false; done(); return node.kill("SIGKILL"); }; });
+            await new Promise((done) => {
+                proxy.lose = (node) => {
+                    proxy.lose = () => false;
+                    done(node);
+                    return node.kill("SIGKILL");
+                };
+            });
             await sleep(2e3);
         });
     }
@@ -183,16 +204,10 @@ try {
     }
 
     // The seventh page is loaded first, because it needs a connection too.
-    const seventh = await browser.tab(url);
-    await seventh.until("the page", () => location.port && document.readyState === "complete");
-    await seventh.run(async () => { window.client = await import("/client.js"); });
+    const seventh = await openTab("/client.js");
     const tabs = [];
     while (tabs.length < 6) await hasAll(tabs[tabs.push(await follow("/client.js", `tab${tabs.length}`)) - 1]);
-    await seventh.run(() => {
-        window.seen = { failures: [] };
-        const handlers = { value: (texts) => { seen.count = texts.length; }, status: (code) => seen.failures.push(code) };
-        client.connect("/hub", { token: () => "tab6" }).list("owned", "ada", handlers);
-    });
+    await seventh.run(followList, "tab6");
     await seventh.until("the seventh tab says why it waits", () => seen.failures.length > 0);
     // Longer than an attempt may be silent.
     await sleep(33e3);

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tests the hooks of react.js with Debian's React. javascript.sh runs it.
+// @ts-check
+/* global globalThis */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 
-const require = createRequire("/usr/share/nodejs/");
-const { createElement, StrictMode, useEffect } = require("react");
-const { renderToString } = require("react-dom/server");
-const { createRoot } = require("react-dom/client");
-const { act } = require("react-dom/test-utils");
+const debian = createRequire("/usr/share/nodejs/");
+const { createElement, StrictMode, useEffect } = debian("react");
+const { renderToString } = debian("react-dom/server");
+const { createRoot } = debian("react-dom/client");
+const { act } = debian("react-dom/test-utils");
 const source = (name) => readFileSync(`Sources/HubGateway/${name}`, "utf8");
 const load = (text) => import(`data:text/javascript,${encodeURIComponent(text)}`);
 const { connect } = await load(source("client.js"));
-const react = JSON.stringify(`file://${require.resolve("react")}`);
+const react = JSON.stringify(`file://${debian.resolve("react")}`);
 const { useCommand, useList, useLive } = await load(source("react.js").replace("\"react\"", react));
 globalThis.IS_REACT_ACT_ENVIRONMENT = true;
 
@@ -33,6 +35,7 @@ function client() {
 
 /** Renders one component for each hook, in strict mode, and notes what each render has got. */
 async function mount(...first) {
+    /** @type {{ renders: any[], last: any[], effects: number, show?: any }} */
     const page = { renders: [], last: [], effects: 0 };
     function Part({ hook, place }) {
         page.last[place] = hook();
@@ -43,7 +46,7 @@ async function mount(...first) {
     const tree = (hooks) => createElement(
         StrictMode, null, hooks.map((hook, place) => createElement(Part, { hook, place, key: place })));
     // The components draw nothing, so React needs almost no DOM.
-    globalThis.window = { HTMLIFrameElement: class {} };
+    Object.assign(globalThis, { window: { HTMLIFrameElement: class {} } });
     const root = createRoot({ nodeType: 1, tagName: "DIV", ownerDocument: null, addEventListener() {} });
     page.show = (...hooks) => act(async () => root.render(tree(hooks)));
     await page.show(...first);
@@ -64,7 +67,8 @@ test("equal inputs share one feed, also in strict mode, until the last component
     await act(async () => hub.feeds[0].on.status("behind"));
     await page.show(one);
     assert.deepEqual(page.last[0], { value: ["a"], isLive: false, failure: "behind" });
-    assert.deepEqual(hub.feeds.map(({ input, isOpen }) => [input, isOpen]), [[{ at: 5, tags: { a: 1, b: [2] } }, true]]);
+    const feeds = hub.feeds.map(({ input, isOpen }) => [input, isOpen]);
+    assert.deepEqual(feeds, [[{ at: 5, tags: { a: 1, b: [2] } }, true]]);
     await page.show();
     assert.equal(hub.feeds[0].isOpen, false);
 });
@@ -73,7 +77,7 @@ test("no render shows what was followed for another user, input or id", async ()
     const hooks = (hub, id) => [() => useList(hub, "inbox", id), () => useLive(hub, "room", id, (_, event) => event)];
     const [ada, bob] = [client(), client()];
     const page = await mount(...hooks(ada, "a"));
-    for (const [before, hub, id] of [[ada, bob, "a"], [bob, bob, "b"], [bob, ada, "a"]]) {
+    for (const [before, hub, id] of /** @type {const} */ ([[ada, bob, "a"], [bob, bob, "b"], [bob, ada, "a"]])) {
         const feeds = before.feeds.filter(({ isOpen }) => isOpen);
         await act(async () => feeds.forEach(({ on }) => (on.value ?? on.snapshot)("secret")));
         assert.deepEqual(page.last.map(({ value }) => value), ["secret", "secret"]);
@@ -120,7 +124,7 @@ test("a command is pending until all calls have ended, and has the error of the 
 });
 
 test("a server renders the hooks, and connects to nothing", () => {
-    delete globalThis.window;
+    Reflect.deleteProperty(globalThis, "window");
     const hub = connect("/hub", { fetch: assert.fail });
     hub.list = hub.follow = assert.fail;
     const Page = () => `${useList(hub, "inbox").value} ${useLive(hub, "room", "a", assert.fail).isLive} ${

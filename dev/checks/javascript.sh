@@ -24,6 +24,18 @@ NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json
     Examples/starter/public/app.js
 tsc --project Examples/starter/jsconfig.json
 
+# The page in React, against the starter's types. It is linted as JavaScript, so it can have no type of its own. Only
+# tsc sees which components are used.
+NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
+    --parser-options '{ecmaFeatures: {jsx: true}}' --rule 'no-unused-vars: off' Examples/react-page/src/main.tsx
+page=$(mktemp -d)
+trap 'rm -rf "$page"' EXIT
+mkdir -p "$page/src/hub"
+cp Examples/react-page/tsconfig.json "$page"
+cp Examples/react-page/src/main.tsx "$page/src"
+cp Examples/starter/types/* Sources/HubGateway/TypeScript/react.d.ts "$page/src/hub"
+tsc --project "$page"
+
 # The declarations that the command `typescript` writes, against the scripts that they describe.
 tsc --project dev/checks/declarations-tsconfig.json
 
@@ -32,3 +44,11 @@ NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json
     --env node --parser-options ecmaVersion:2020 dev/nodes/{fox,greedy}.mjs
 tsc --noEmit --allowJs --checkJs --strict --typeRoots dev/checks --target es2020 --lib es2020,dom dev/checks/node.d.ts \
     dev/nodes/{fox,greedy}.mjs
+
+# The tests of the hooks and of optimistic updates. Their parameters need no types.
+tests="dev/checks/hooks.mjs dev/browser/optimistic.mjs"
+NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
+    --env node --parser-options ecmaVersion:2022 $tests
+tsc --noEmit --allowJs --strict --noImplicitAny false --skipLibCheck --typeRoots dev/checks --target es2022 \
+    --module es2022 --moduleResolution node --lib es2022,dom,dom.iterable dev/checks/node.d.ts \
+    dev/browser/optimistic-page.d.ts $tests
