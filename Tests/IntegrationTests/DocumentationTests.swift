@@ -361,6 +361,16 @@ struct DocumentationTests {
         #expect(pieces.isEmpty, "the article lacks code that is marked for it")
     }
 
+    @Test("the TypeScript of an article is code of the example in React", arguments: articles)
+    func typeScript(_ name: String) throws {
+        let example = try Repository.text(of: "Examples/react-page/src/main.tsx").filter { !$0.isWhitespace }
+        for block in try Repository.text(of: "\(catalog)/\(name).md").components(separatedBy: "```tsx\n").dropFirst() {
+            for piece in block.components(separatedBy: "```")[0].components(separatedBy: "\n\n") {
+                #expect(example.contains(piece.filter { !$0.isWhitespace }), "\(piece)")
+            }
+        }
+    }
+
     @Test("the manual has at most 55 000 words")
     func length() throws {
         var words = 0

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import HTTPTypes
 import HubClient
 import HubGateway
 import ProcessHub
@@ -15,5 +16,16 @@ enum GatewayReferenceGuide {
             try await cart.add(item)
         }
         // Doc: end
+    }
+
+    static func server(for hub: Hub, user: @escaping @Sendable (String?) async throws -> AppsGuide.Account?) throws
+        -> GatewayServer<AppsGuide.Account>
+    {
+        // Doc: WithoutTheStarter.md
+        let server = try GatewayServer(hub, port: 8081, origins: ["https://example.com"]) { request in
+            try await user(request.headerFields[.authorization])
+        }
+        // Doc: end
+        return server
     }
 }

@@ -52,6 +52,13 @@ enum LiveListsGuide {
         // Doc: end
     }
 
+    static func place(with client: GatewayClient, _ place: Command<Int, Nothing, Never>) async throws {
+        // Doc: LiveLists.md
+        let update = Orders.mine.optimistic { totals, status in if status == .open { totals.append(20) } }
+        try await client.call(place, "o-1", 20, optimistic: [update])
+        // Doc: end
+    }
+
     static func spent(_ hub: Hub) async throws -> Int {
         // Doc: Queries.md
         let spent = try await hub.query(Order.self).where(\.user == "ada").sum(\.total)
