@@ -17,6 +17,11 @@ distributed actor Jar: Entity {
         state += coins
         if state < 0 { throw Refused(why: "empty") }
     }
+    distributed func take(from other: String) async throws -> Int {
+        state += 5
+        try await include(context.hub[Jar.self, other]) { try await $0.add(-5) }
+        return state
+    }
 }
 
 @Suite("A command as a transaction", .live)
@@ -44,6 +49,38 @@ struct TransactionCommandTests {
                 #expect("\(error)".contains("empty"))
             }
             #expect(try await [hub[Jar.self, "a"].look(), hub[Jar.self, "b"].look()] == [13, 3])
+        }
+    }
+
+    @Test("a lead's result reaches the client although an answer is lost, and its lists show the included entity")
+    func lead() async throws {
+        try await Site.run(allowsTransactions: true) { site in
+            let hub = site.cluster.hub
+            let take = Command<String, Int, Refused>("take")
+            let all = LiveList<Int, [Int]>("jars")
+            try site.gateway[Jar.self].expose(take, allow: { _, _ in true }) { jar, other, _ in
+                try await hub.transaction(from: jar) { try await $0.take(from: other) }
+            }
+            try site.gateway.expose(all, allow: { _, _ in true }) { limit, _ in
+                hub.query(Jar.self).limit(limit).liveStates()
+            } show: { page, _ in
+                page.items.map(\.state)
+            }
+            let answers = Shared(0)
+            let client = site.client { path in path == "call" && answers.change { $0 += 1 } == 1 }
+            let list = await Following<[Int]>()
+            let task = Task { await list.follow(all, 5, with: client) }
+            defer { task.cancel() }
+            try await eventually { await list.isLive }
+            #expect(try await client.call(take, "b", "a", within: .seconds(600)) == 13)
+            // A busy machine may leave the list behind.
+            let (value, isLive) = await MainActor.run { (list.value, list.isLive) }
+            #expect(answers.value > 1 && (value == [3, 13] || !isLive))
+            let error = await #expect(throws: CallError<Refused>.self) {
+                try await client.call(take, "b", "a", within: .seconds(600))
+            }
+            #expect("\(error as Any)".contains("refused") && "\(error as Any)".contains("empty"))
+            #expect(try await hub[Jar.self, "b"].look() == 13)
         }
     }
 }

@@ -287,6 +287,31 @@ extension DocumentedEntity {
         // Doc: end
     }
 
+    static func open(_ draft: String, at tenant: Tenant, in hub: Hub) async throws -> Int {
+        // Doc: Hub+Transactions.swift
+        let number = try await hub.transaction(from: tenant) { try await $0.open(draft) }
+        // Doc: end
+        return number
+    }
+
+    distributed actor Ticket: Entity {
+        var state = ""
+        distributed func open(_ draft: String) { state = draft }
+    }
+
+    distributed actor Tenant: Entity {
+        struct State: Codable { var last = 0 }
+        var state = State()
+
+        distributed func open(_ draft: String) async throws -> Int {
+            // Doc: Hub+Transactions.swift
+            state.last += 1
+            try await include(context.hub[Ticket.self, "\(key).\(state.last)"]) { try await $0.open(draft) }
+            // Doc: end
+            return state.last
+        }
+    }
+
     // Doc: Growing.swift
     struct Reminder: Growing {
         var text = ""

@@ -75,6 +75,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     package static let signals = Features(rawValue: 1 << 11)
     /// The node's transactions have the same key for the same calls in any order.
     package static let unorderedKeys = Features(rawValue: 1 << 12)
+    /// The node takes part in transactions that have a lead.
+    package static let ledTransactions = Features(rawValue: 1 << 13)
 
     /// What every release since 1.2 announces. A node that has these features refuses a peer that lacks them.
     package static let required: Features = [.systemProcesses, .batchedCopies, .savedStops, .activities, .largeResults]

@@ -36,6 +36,8 @@ package struct Mailbox: Hashable, Sendable {
         var limits = MailboxLimits.standard
         /// The load shedder, allocated only while the queue is long. At most one element.
         var backlog: [Backlog] = []
+        /// The last turn that has led a transaction. It may have ended.
+        var lead: TurnID?
 
         static let none = Traffic()
     }
@@ -307,6 +309,30 @@ extension Mailbox {
         guard awaited == probe.initiator else { return .follow(awaited) }
         guard traffic.waiting.remove(turn) != nil else { return .end }
         return .fail([turn] + (request.map { traffic.waiting.end($0) } ?? []))
+    }
+}
+
+// MARK: - Leads of transactions
+
+// A step that carries rows holds other entities, which a lead may need. So it never waits for a lead, whichever of the
+// two comes first. `Participant.swift` explains these words.
+
+extension Mailbox {
+    /// Notes that a running turn leads a transaction.
+    ///
+    /// - Returns: the queued attempts that carry rows. They are removed, and have not run.
+    package mutating func lead(in turn: TurnID) -> [TurnID] {
+        traffic.lead = turn
+        return traffic.waiting.removeStepsWithRows()
+    }
+
+    /// Notes that a request which had to wait carries rows. Call this after `arrive`, so that a resent step which has
+    /// run gets its reply.
+    ///
+    /// - Returns: its attempts, if a lead is running. They are removed, and have not run.
+    package mutating func noteRows(of request: RequestID) -> [TurnID] {
+        traffic.waiting.noteRows(of: request)
+        return traffic.lead.map(runs) == true ? traffic.waiting.removeStepsWithRows() : []
     }
 }
 

@@ -14,6 +14,8 @@ struct WaitingCalls: Hashable, Sendable {
         var chain: [TurnID] = []
         /// The call's deadline; `nil` if no call may overtake this one.
         var deadline: Instant?
+        /// The call is a step of a transaction that holds other entities.
+        var carriesRows = false
     }
 
     /// The call-backs, then the other calls, each in the order they arrived. But see ``CallPriority/Place``.
@@ -107,6 +109,21 @@ struct WaitingCalls: Hashable, Sendable {
 }
 
 extension WaitingCalls {
+    /// Marks a request, if it is queued.
+    mutating func noteRows(of request: RequestID) {
+        if let index = queue.lastIndex(where: { $0.turn.request == request }) { queue[index].carriesRows = true }
+    }
+
+    /// Removes the marked requests.
+    ///
+    /// - Returns: all their attempts.
+    mutating func removeStepsWithRows() -> [TurnID] {
+        queue.filter(\.carriesRows).flatMap { step in
+            _ = remove(step.turn.id)
+            return [step.turn.id] + (step.turn.request.map { end($0) } ?? [])
+        }
+    }
+
     /// Removes a queued local call.
     mutating func withdraw(_ turn: TurnID) -> Withdrawn {
         Withdrawn(refused: remove(turn) == nil ? [] : [turn])

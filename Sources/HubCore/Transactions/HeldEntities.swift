@@ -3,6 +3,10 @@
 /// Tracks which entities of a node are locked by a transaction, and which were recently locked for long by an attempt
 /// that then failed. It refuses the attempts that queued behind such a failure, and tells operators what an entity
 /// waits for.
+///
+/// It also keeps a busy lead from starving other transactions. When the lead refuses a step, the entity is reserved for
+/// that transaction's retry, and leads no younger transaction until then. Older ones go on, so of two leads that
+/// include each other, exactly one gives way.
 package struct HeldEntities: Sendable {
     /// What a locked entity waits for.
     package enum Awaited: Equatable, Sendable {
@@ -24,6 +28,13 @@ package struct HeldEntities: Sendable {
         var awaited: Awaited
     }
 
+    private struct Reservation: Sendable {
+        /// See ``TransactionStep/born``.
+        var born: WallTime
+        var until: Instant
+    }
+
+    private var reservations: [ChildID: Reservation] = [:]
     private var holds: [ChildID: Hold] = [:]
     /// When each entity was last released after a long, failed attempt.
     private var delays: [ChildID: Hold] = [:]
@@ -49,14 +60,35 @@ package struct HeldEntities: Sendable {
             let why = "\(child): the transaction before this one has waited in vain for \(delay.awaited.text)"
             throw HubError(.stale, why, outcome: .notExecuted)
         }
+        if participant.step.isForLead, let reserved = reservations[child], participant.began < reserved.until,
+            reserved.born < participant.step.born
+        {
+            throw HubError(.stale, "\(child): an earlier transaction goes first", outcome: .notExecuted)
+        }
         holds[child] = Hold(since: participant.began, awaited: .methods)
         // A retry may skip the next entity's queue, so that a mailbox which is always long does not starve
         // transactions. That is rate-limited, so that retries do not starve its calls.
-        guard participant.step.isRepeat, participant.step.parts.count > 1, participant.began >= nextOvertaking else {
-            return
-        }
+        let goesOn = participant.step.parts.count > 1 || participant.step.isForLead
+        guard participant.step.isRepeat, goesOn, participant.began >= nextOvertaking else { return }
         participant.overtakes = true
         nextOvertaking = participant.began.advanced(by: Limits.overtakingPause)
+    }
+
+    /// Reserves an entity for the retry of a step that its mailbox has refused because of a lead.
+    ///
+    /// - Returns: the error for that step.
+    package mutating func refuse(_ step: TransactionStep, at now: Instant) -> HubError {
+        reserve(for: step, at: now)
+        return HubError(.stale, "\(step.parts[0].child): it leads another transaction", outcome: .notExecuted)
+    }
+
+    /// An entity is reserved only for the oldest transaction that wants it.
+    private mutating func reserve(for step: TransactionStep, at now: Instant) {
+        let child = step.parts[0].child
+        if let other = reservations[child], now < other.until, other.born < step.born { return }
+        if reservations.count >= Limits.transactionDelays.count { reservations = [:] }
+        let time = min(Limits.reservation.lowerBound * (1 << min(step.failures, 16)), Limits.reservation.upperBound)
+        reservations[child] = Reservation(born: step.born, until: now.advanced(by: time))
     }
 
     /// Returns whether the attempt was already waiting while the failed one held the entity.
@@ -71,8 +103,15 @@ package struct HeldEntities: Sendable {
     package mutating func note(_ awaited: Awaited, of child: ChildID) { holds[child]?.awaited = awaited }
 
     /// Unlocks the entity. Remembers the attempt if its outcome is unknown, or if it failed after half its timeout.
-    package mutating func end(_ participant: Participant, at now: Instant) {
+    ///
+    /// - Parameter code: the error of the attempt, unless it has committed or a method has thrown.
+    package mutating func end(_ participant: Participant, failing code: HubError.Code? = nil, at now: Instant) {
         let child = participant.part.child
+        if reservations[child]?.born == participant.step.born {
+            reservations[child] = nil
+            // A later entity has refused it, perhaps as a lead too. The retry needs both.
+            if code == .stale, participant.outcome == .notExecuted { reserve(for: participant.step, at: now) }
+        }
         guard let hold = holds.removeValue(forKey: child), participant.outcome != .executed,
             participant.outcome == .unknown || hold.since.duration(to: now) >= participant.timeout / 2
         else { return }

@@ -17,6 +17,11 @@
 // An entity's outgoing messages and events leave after its next save. If a crash comes first, a wake-up time that was
 // committed with the rows starts the entity again.
 //
+// A transaction may have a *lead*: an entity that comes first whatever its id is. Its method names the other entities,
+// which follow in the order of their ids, and returns a result, which its row keeps. A lead breaks the order that
+// prevents deadlocks. So a step that carries rows never waits for an entity that is held as a lead: the `Mailbox`
+// refuses it, and its transaction is undone and retried. `HeldEntities` sees to it that the retry gets through.
+//
 // Safety needs no clock. The time limits only keep a dead node from holding the entities of healthy ones.
 
 /// One entity's part in one attempt of a transaction.
@@ -37,7 +42,7 @@ package struct Participant: Sendable {
         case failed(Outcome)
     }
 
-    let step: TransactionStep
+    package private(set) var step: TransactionStep
     private let urgency: Urgency
     let timeout: Duration
     let began: Instant
@@ -80,6 +85,12 @@ package struct Participant: Sendable {
         return HubError(.deadlineExceeded, why + ": move slow work into an activity", outcome: .notExecuted)
     }
 
+    /// Adds the entities that the lead's method has included. The lead is not among them.
+    package mutating func include(_ others: [TransactionStep.Part]) throws(HubError) {
+        step.parts += others.sorted { $0.child < $1.child }
+        try step.checkSize()
+    }
+
     /// Adds the entity's own row. Unless this throws, the row may be committed at any time from now on.
     package mutating func pass(on row: TransactionRow, at now: Instant) throws(HubError) -> Next {
         var next = step
@@ -88,7 +99,10 @@ package struct Participant: Sendable {
         try next.checkSize()
         guard now < (next.parts.isEmpty ? readyBy : reachBy) else { throw late }
         outcome = .unknown
-        if next.parts.isEmpty { return .commit(next.rows, until: reachBy.advanced(by: commitTime)) }
+        if next.parts.isEmpty {
+            // A store locks the rows in this order.
+            return .commit(next.rows.sorted { $0.child < $1.child }, until: reachBy.advanced(by: commitTime))
+        }
         guard overtakes else { return .call(next, CallPriority(urgency, since: now, until: reachBy)) }
         return .call(next, CallPriority(.begun, since: now, until: reachBy, place: .byDeadline))
     }
@@ -124,11 +138,13 @@ package struct Participant: Sendable {
 extension Mailbox {
     /// The copy that the mailbox would give once the running step had committed.
     ///
-    /// - Parameter request: that of the step.
-    package func copy(committing request: RequestID) -> MailboxCopy {
+    /// - Parameters:
+    ///   - request: that of the step.
+    ///   - reply: see ``TransactionStep/reply(returning:)``.
+    package func copy(committing request: RequestID, reply: StoredReply) -> MailboxCopy {
         var copy = copyOfFinishedTurns()
         copy.version += 1
-        copy.replies.append(RememberedReply(request: request, reply: .whole(.empty)))
+        copy.replies.append(RememberedReply(request: request, reply: .whole(reply)))
         return copy
     }
 }

@@ -40,11 +40,17 @@ package struct TransactionAttempts: Sendable {
         return forms[0] == forms[1] ? [forms[0]] : isOrdered() ? forms.reversed() : forms
     }
 
+    /// The hash of a lead's call. It differs from that of the same call without a lead, whose key keeps no result.
+    package static func fingerprint(ofLead child: ChildID, call: UInt64) -> UInt64 {
+        ~fingerprints(of: [(child, [call])]) { false }[0]
+    }
+
     /// The step for the first entity.
     package func step(at now: Instant) -> TransactionStep {
         var step = first
         step.time = max(.zero, now.duration(to: deadline))
         step.isRepeat = failures > 0
+        step.failures = failures
         return step
     }
 
@@ -78,7 +84,12 @@ package struct TransactionAttempts: Sendable {
         case .notExecuted:
             // An entity that saves a log of changes carries all of that log in its first transactions after a wake. The
             // failed attempts make it save the log separately, so a later attempt is smaller.
-            if error.code == .tooLarge { return oversized <= Limits.savesUntilCut * first.parts.count }
+            if error.code == .tooLarge {
+                guard first.isLed else { return oversized <= Limits.savesUntilCut * first.parts.count }
+                // A lead's result, or the number of its entities, would be too large again.
+                return error.message.hasSuffix(TransactionStep.sizeAdvice)
+                    && oversized <= Limits.savesUntilCut * Limits.ledJournals
+            }
             return [.deadlineExceeded, .stale, .nodeStopped].contains(error.code)
         }
     }

@@ -23,7 +23,8 @@ package struct TransactionStep: Equatable, Sendable {
     /// No method of a kind can have this name.
     package static let method: MethodName = "(transaction)"
 
-    /// Sorted by id, so that no two transactions wait for each other. The first is that of the step's receiver.
+    /// Sorted by id, so that no two transactions wait for each other. The first is that of the step's receiver. A
+    /// lead's step has only the lead's part, until its method has named the others.
     package internal(set) var parts: [Part]
     /// The rows of the entities that the transaction has already passed.
     package var rows: [TransactionRow] = []
@@ -31,9 +32,22 @@ package struct TransactionStep: Equatable, Sendable {
     package var time = Duration.zero
     /// An earlier attempt has failed.
     package var isRepeat = false
+    /// How many attempts have failed. Releases before 1.5 do not say.
+    package var failures = 0
+    /// Whether the transaction's first entity is a *lead*, which comes before the others whatever its id is.
+    package var isLed = false
+    /// When the transaction began, on its caller's clock. It names the transaction across its attempts, and decides
+    /// which of two goes first at a lead. A wrong clock makes that unfair, and not unsafe. Releases before 1.5 say 0.
+    package var born: WallTime = 0
 
     /// - Parameter parts: at least one, each for another entity.
     package init(_ parts: [Part]) { self.parts = parts.sorted { $0.child < $1.child } }
+
+    /// Whether the step's receiver is the transaction's lead.
+    package var isForLead: Bool { isLed && rows.isEmpty }
+
+    /// The end of the error's text if rows are too large.
+    static let sizeAdvice = ": make large entities Journaled, or use a send"
 
     /// - Throws: ``HubError/Code/tooLarge`` unless it fits into a call.
     package func checkSize() throws(HubError) {
@@ -44,7 +58,30 @@ package struct TransactionStep: Equatable, Sendable {
         }
         guard bytes > Limits.transactionBytes else { return }
         let why = "the states and arguments of a transaction have \(bytes) bytes, more than \(Limits.transactionBytes)"
-        throw HubError(.tooLarge, why + ": make large entities Journaled, or use a send", outcome: .notExecuted)
+        throw HubError(.tooLarge, why + (rows.isEmpty ? ": pass less" : Self.sizeAdvice), outcome: .notExecuted)
+    }
+}
+
+// A step's reply is empty if the transaction has committed. Only a lead replies with more: a tag, and then the result
+// of its method. Any other reply is a method's error, which is a CBOR map, and so never begins with that tag.
+extension TransactionStep {
+    private static let resultTag: UInt8 = 1
+
+    /// The reply that this step gets, and that its row keeps, if the transaction commits.
+    ///
+    /// - Throws: ``HubError/Code/tooLarge`` if a key could not keep it, so that a repeat would not get it.
+    package func reply(returning result: [UInt8]) throws(HubError) -> StoredReply {
+        guard isForLead else { return .empty }
+        guard result.count < Limits.keptReplyBytes else {
+            let why = "\(parts[0].child): the result of a transaction has \(result.count) bytes"
+            throw HubError(.tooLarge, why + ", and must have under \(Limits.keptReplyBytes)", outcome: .notExecuted)
+        }
+        return StoredReply(bytes: [Self.resultTag] + result, isFailure: false)
+    }
+
+    /// The result in a reply, which is empty without a lead; `nil` if a method has thrown.
+    package static func result(in reply: [UInt8]) -> [UInt8]? {
+        reply.isEmpty || reply[0] == resultTag ? Array(reply.dropFirst()) : nil
     }
 }
 

@@ -28,6 +28,10 @@ extension Limits {
     /// The retries for each entity of a transaction that is too large. Each undone attempt causes a save, which stores
     /// a long journal in chunks and so shrinks the entity's row.
     package static let savesUntilCut = 2
+    /// How many entities get those retries in a transaction with a lead, whose caller does not know its entities.
+    package static let ledJournals = 4
+    /// How long a lead waits for the retry of a step that it has refused. The time doubles with each failed attempt.
+    package static let reservation: ClosedRange<Duration> = .milliseconds(40) ... .milliseconds(640)
     /// For how long, and for how many transactions in a row, an entity puts off the save that follows a commit.
     package static let deferredSave = (time: Duration.seconds(1), commits: 16)
     /// The commits that a node gives to its store at once.

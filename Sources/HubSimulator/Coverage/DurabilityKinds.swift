@@ -101,4 +101,5 @@ package enum SystemStatePoint: UInt8, CaseIterable, Sendable {
     case waitForAdmission, refusedCall, pausedCall
     // Only in worlds with transactions.
     case transaction, repeatedTransaction, restartInDoubt, stopInTransaction, rowAfterChunks, commitBatch, refusedCommit
+    case ledTransaction, repeatedResult, refusedByLead
 }

@@ -27,7 +27,7 @@ struct HeldCall {
 enum TurnResult: Equatable {
     case returned, refused
     /// The call is a step of a transaction that has committed, so its reply waits for no save.
-    case committed
+    case committed(StoredReply)
     /// The call is a step of a transaction, and is answered with this reply instead.
     case step(StoredReply)
 }
@@ -67,6 +67,9 @@ extension HostedHub {
         }
         instances[number]?.waiters[turn] = call.waiter
         errands.add(.expires(number, turn, call.waiter.request), at: call.deadline.nanoseconds)
+        if admission != .run, let request = call.waiter.request, carriesRows(call.waiter) {
+            refuseSteps(in: number) { $0.noteRows(of: request) }
+        }
         if instances[number]?.life.isPassivating == true { post(.idled, to: number) }
     }
 
@@ -155,8 +158,13 @@ extension HostedHub {
         let isRefused = result == .refused
         let commit = instances[number]?.systemState?.writer.scheduler.turnEnds(at: now).commit
         var stored = caller?.request.map { _ in StoredReply(bytes: [], isFailure: isRefused) }
+        var isCommitted = false
         if case .step(let reply) = result { stored = reply }
-        let needsSnapshot = caller != nil && result != .committed && instances[number]?.stream?.expectsSnapshots == true
+        if case .committed(let reply) = result {
+            stored = reply
+            isCommitted = true
+        }
+        let needsSnapshot = caller != nil && !isCommitted && instances[number]?.stream?.expectsSnapshots == true
         guard let (ended, takes) = instances[number]?.life.endTurn(turn, reply: stored, needsSnapshot: needsSnapshot),
             let (version, epoch) = instances[number].map({ ($0.mailbox.version, $0.mailbox.epoch) })
         else { return }
@@ -168,11 +176,13 @@ extension HostedHub {
         instances[number]?.usedAt = world.now
         if instances[number]?.stream != nil, !takes { tell(.changed(number, version)) }
         // After a transaction's commit, skip `turnEnded`: it would force the save that the entity may put off.
-        if result == .committed, commit == nil { wakeScheduler(number, after: 0) } else { turnEnded(number, commit) }
+        if isCommitted, commit == nil { wakeScheduler(number, after: 0) } else { turnEnded(number, commit) }
         for waiter in instances[number]?.take([turn] + (ended?.answered ?? [])) ?? [] {
             if caller == nil || isRefused {
                 answer(waiter, .failed(isRefused ? .notExecuted : .unknown), epoch)
-            } else if result == .committed {
+            } else if case .committed(let reply) = result {
+                var waiter = waiter
+                waiter.reply = reply.bytes
                 replyNow(waiter, epoch, of: number)
             } else if case .step(let reply) = result {
                 answer(step: waiter, with: reply, epoch, of: number)
@@ -244,6 +254,7 @@ extension HostedHub {
     func replyNow(_ waiter: CallWaiter, _ epoch: Epoch, of number: UInt64) {
         if world.losesNothing, let instance = instances[number] { checkAnswer(to: waiter.number, of: instance) }
         if waiter.hasThrown { return answer(waiter, .thrown(type: "refusal"), epoch) }
+        world.transactions.checkResult(of: waiter, on: self)
         if waiter.peer == name { return replied(waiter.stream, epoch, from: nil) }
         resident.send(.reply, waiter.stream, ReplyEnvelope(epoch: epoch), to: waiter.peer, over: waiter.link)
     }

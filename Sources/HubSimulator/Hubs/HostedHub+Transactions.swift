@@ -33,6 +33,7 @@ struct SimulatedStep {
     var state: CallChecker.State = 0
     var draft = SchedulerDraft()
     var stops = false
+    var reply = StoredReply.empty
     /// The entity's history if the transaction commits.
     var history: SimulatedHistory?
 }
@@ -43,6 +44,14 @@ extension StoredReply {
     fileprivate init(_ code: HubError.Code, _ outcome: Outcome) {
         self.init(bytes: [code.number, outcome.rawValue], isFailure: true)
     }
+}
+
+extension SimulatedInstance {
+    fileprivate mutating func changeMailbox(_ change: (inout Mailbox) -> [TurnID]) -> [TurnID] { change(&mailbox) }
+}
+
+extension TransactionStep.Part {
+    fileprivate init(of child: ChildID) { self.init(child, kind: "any", start: nil, calls: []) }
 }
 
 // MARK: - Callers
@@ -66,14 +75,17 @@ extension HostedHub {
         let children = Set((0..<callChance.pick([2, 2, 3])).map { _ in callChance.pick(pool) }).sorted()
         let hasKey = callChance.below(3) > 0
         // In one transaction of six, one entity's method is likely to throw.
-        transact(children, hasKey: hasKey, thrower: callChance.below(6) == 0 ? callChance.pick(children) : nil)
+        let thrower = callChance.below(6) == 0 ? callChance.pick(children) : nil
+        let lead = callChance.below(3) == 0 ? callChance.pick(children) : nil
+        transact(children, hasKey: hasKey, thrower: thrower, lead: lead)
     }
 
-    func transact(_ children: [ChildID], hasKey: Bool, thrower: ChildID? = nil) {
+    func transact(_ children: [ChildID], hasKey: Bool, thrower: ChildID? = nil, lead: ChildID? = nil) {
         let number = world.transactions.all.count
         let name = Once.name(ofTransactionKey: "t\(number)")
         let key = hasKey ? Once.key(name, fingerprint: 1, KeyTerms(born: wall)) : nil
-        world.transactions.all.append(TransactionChecker.Transaction(children: children, key: key, thrower: thrower))
+        world.transactions.all.append(
+            TransactionChecker.Transaction(children: children, lead: lead, key: key, thrower: thrower))
         begin(transaction: number)
     }
 
@@ -91,10 +103,14 @@ extension HostedHub {
     }
 
     private func begin(transaction number: Int) {
-        let children = world.transactions.all[number].children
+        let lead = world.transactions.all[number].lead
+        let children = lead.map { [$0] } ?? world.transactions.all[number].children
         let key = world.transactions.all[number].key
         world.transactions.all[number].callers += 1
-        let step = TransactionStep(children.map { TransactionStep.Part($0, kind: "any", start: nil, calls: []) })
+        var step = TransactionStep(children.map(TransactionStep.Part.init(of:)))
+        step.isLed = lead != nil
+        // Real clocks tell apart the transactions that begin at one simulated instant.
+        step.born = wall + WallTime(number)
         let deadline = now.advanced(by: Limits.callDeadline)
         let attempts = TransactionAttempts(step, hasKey: key != nil, deadline: deadline, seed: callChance.next())
         let ticket = transactions.waiting.enter(step, CallPriority(.new, since: now, until: deadline), at: now)
@@ -160,7 +176,7 @@ extension HostedHub {
         let child = step.parts[0].child
         let number = world.calls.begin(child, of: self)
         world.note(call: number, self, "takes transaction \(transaction) to \(child)")
-        world.transactions.steps[number] = (transaction, (try? step.encoded()) ?? [])
+        world.transactions.steps[number] = (transaction, (try? step.encoded()) ?? [], !step.rows.isEmpty)
         let once = participant == nil ? world.transactions.all[transaction].key : nil
         let key = resident.mint()
         calls[key] = OngoingCall(
@@ -177,12 +193,15 @@ extension HostedHub {
     /// Runs an entity's step in instance `number`: deduplicates it, runs the method on a draft, and asks for the
     /// database row that would save the result.
     func takePart(_ number: UInt64, _ turn: TurnID, _ caller: CallWaiter) {
-        guard let (transaction, bytes) = world.transactions.steps[caller.number],
+        guard let (transaction, bytes, _) = world.transactions.steps[caller.number],
             let arrived = try? TransactionStep(decoding: bytes)
         else { return complain(.wire, "a step cannot be read") }
         let verdict = caller.once.flatMap { once in change(schedulerOf: number) { $0.admit(once, at: wall) } } ?? .run
         noteCall(in: number, runs: verdict == .run)
-        if case .answer(.whole(let reply)) = verdict { return finish(turn, of: number, for: caller, as: .step(reply)) }
+        if case .answer(.whole(let reply)) = verdict {
+            if arrived.isForLead, reply != .thrown { world.coverage.reach(.systemState(.repeatedResult)) }
+            return finish(turn, of: number, for: caller, as: .step(reply))
+        }
         guard verdict == .run else {
             return finish(turn, of: number, for: caller, as: .step(StoredReply(.expired, .unknown)))
         }
@@ -198,14 +217,16 @@ extension HostedHub {
         }
         transactions.turns.insert(turn)
         runMethod(of: &step)
+        if arrived.isForLead { lead(&step) }
         if world.transactions.all[transaction].thrower == arrived.parts[0].child, storeChance.below(3) > 0 {
             return end(step, failing: nil)
         }
         guard let instance = instances[number], var systemState = instance.systemState, let request = caller.request,
-            let writer = try? systemState.writer.committing(step.draft, stops: step.stops, key: caller.once, at: wall)
+            let writer = try? systemState.writer.committing(
+                step.draft, stops: step.stops, key: caller.once, reply: step.reply, at: wall)
         else { return end(step, failing: .overloaded) }
         systemState.writer = writer
-        let mailbox = instance.mailbox.copy(committing: request)
+        let mailbox = instance.mailbox.copy(committing: request, reply: step.reply)
         systemState.history = nil
         guard var state = systemState.snapshot(of: CallChecker.bytes(of: step.state), with: mailbox, at: now) else {
             return end(step, failing: .unsavableState)
@@ -216,6 +237,30 @@ extension HostedHub {
         }
         ask(.savedSystemState { [step] in $0.pass(on: $1, in: step) }) {
             .rowAsked(number, $0, state, until: step.participant.readyBy)
+        }
+    }
+
+    /// Does what only a lead does: refuses the steps that wait for it, includes entities, and returns its new state.
+    private func lead(_ step: inout SimulatedStep) {
+        refuseSteps(in: step.instance) { [turn = step.turn] in $0.lead(in: turn) }
+        let own = step.participant.part.child
+        let others = world.transactions.all[step.transaction].children(after: step.state).filter { $0 != own }
+        try? step.participant.include(others.map(TransactionStep.Part.init(of:)))
+        step.reply = (try? step.participant.step.reply(returning: CallChecker.bytes(of: step.state))) ?? .empty
+    }
+
+    func carriesRows(_ waiter: CallWaiter) -> Bool { world.transactions.steps[waiter.number]?.carriesRows == true }
+
+    /// Refuses the steps that `change` has removed from the mailbox, because they would wait for a lead.
+    func refuseSteps(in number: UInt64, _ change: (inout Mailbox) -> [TurnID]) {
+        guard let epoch = instances[number]?.mailbox.epoch else { return }
+        let removed = instances[number]?.changeMailbox(change) ?? []
+        for waiter in instances[number]?.take(removed) ?? [] {
+            guard let step = try? TransactionStep(decoding: world.transactions.steps[waiter.number]?.bytes ?? []) else {
+                return complain(.wire, "a step cannot be read")
+            }
+            world.coverage.reach(.systemState(.refusedByLead))
+            answer(waiter, .hub(HubFailure(transactions.held.refuse(step, at: now))), epoch)
         }
     }
 
@@ -305,14 +350,18 @@ extension HostedHub {
     private func end(_ step: SimulatedStep, failing code: HubError.Code?) {
         let number = step.instance
         let outcome = step.participant.outcome
-        transactions.turns.remove(step.turn)
-        transactions.held.end(step.participant, at: now)
+        let hasLed = transactions.turns.remove(step.turn) != nil && step.participant.step.isForLead
+        transactions.held.end(step.participant, failing: code, at: now)
         world.note(call: step.caller.number, self, "ends its step: \(outcome)")
         guard let instance = instances[number] else { return }
+        if hasLed, instance.waiters.values.contains(where: carriesRows) {
+            complain(.stalled, "a step with rows has waited for the lead \(instance.id.child), which can deadlock")
+        }
         var reply = StoredReply(code ?? .connectionLost, outcome)
         if outcome == .notExecuted, code == nil { reply = .thrown }
         if outcome == .executed {
-            reply = .empty
+            reply = step.reply
+            if hasLed { world.coverage.reach(.systemState(.ledTransaction)) }
             conclude(step)
         }
         if let key = step.caller.once {
@@ -328,7 +377,7 @@ extension HostedHub {
             }
             tell(.rowEnded(number, outcome))
         }
-        finish(step.turn, of: number, for: step.caller, as: outcome == .executed ? .committed : .step(reply))
+        finish(step.turn, of: number, for: step.caller, as: outcome == .executed ? .committed(reply) : .step(reply))
     }
 
     /// Applies a committed step's state and draft to the instance.
@@ -354,6 +403,7 @@ extension HostedHub {
         }
         var waiter = waiter
         waiter.hasThrown = stored == .thrown
+        waiter.reply = stored.bytes
         reply(waiter, epoch, of: number)
     }
 }

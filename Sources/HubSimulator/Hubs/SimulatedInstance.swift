@@ -85,6 +85,8 @@ struct CallWaiter: Equatable {
     var once: Once?
     var deadline = Instant.zero
     var hasThrown = false
+    /// The reply to a step of a transaction.
+    var reply: [UInt8] = []
 }
 
 /// An event that a ``HostedHub`` has scheduled for itself. Most cases name an instance by its number.

@@ -3,19 +3,29 @@
 internal import HubCore
 
 /// Checks that transactions are atomic in the store after every write, since dumps and queries read the store directly.
-/// It also checks that each commits at most once, and that its caller is told the true outcome.
+/// It also checks that each commits at most once, and that its caller is told the true outcome and result.
 struct TransactionChecker {
     struct Transaction {
         let children: [ChildID]
+        /// The one of them that leads. Its state decides which of the others take part, and is its result.
+        let lead: ChildID?
         let key: Once?
         /// The entity whose method throws now and then.
         let thrower: ChildID?
         /// The states that the store has committed.
         var committed: [CallChecker.State]?
+        /// The state that its lead has committed.
+        var result: CallChecker.State?
         /// Its caller was told that it has no effect.
         var isDenied = false
         /// How many callers have requested it. With several, a refusal of one does not mean that it never commits.
         var callers = 0
+
+        /// The entities that take part if the lead's method has made this state.
+        func children(after state: CallChecker.State) -> [ChildID] {
+            let leftOut = state.isMultiple(of: 4) ? children.first { $0 != lead } : nil
+            return lead == nil ? children : children.filter { $0 != leftOut }
+        }
     }
 
     /// Entities without subscribers. Their methods need not publish, so the save after a commit can be put off.
@@ -23,7 +33,7 @@ struct TransactionChecker {
 
     var all: [Transaction] = []
     /// The arguments of the calls that are steps, because a simulated call carries only its number.
-    var steps: [Int: (transaction: Int, bytes: [UInt8])] = [:]
+    var steps: [Int: (transaction: Int, bytes: [UInt8], carriesRows: Bool)] = [:]
     /// For each state that a method produced in a transaction, that transaction's number.
     private var made: [CallChecker.State: Int] = [:]
     private var uncommitted: Set<CallChecker.State> = []
@@ -38,7 +48,8 @@ struct TransactionChecker {
     /// committed other states before.
     mutating func committed(_ children: [ChildID], on hub: HostedHub) {
         let states = children.map { stored($0, on: hub) ?? 0 }
-        guard let number = made[states[0]], all[number].children == children,
+        let result = made[states[0]].flatMap { all[$0].lead }.flatMap { stored($0, on: hub) }
+        guard let number = made[states[0]], all[number].children(after: result ?? 0) == children,
             states.allSatisfy({ made[$0] == number })
         else { return hub.complain(.half, "the commit of \(children) is not one transaction") }
         if all[number].committed ?? states != states { hub.complain(.twice, "transaction \(number) commits twice") }
@@ -46,6 +57,7 @@ struct TransactionChecker {
             hub.complain(.outcome, "transaction \(number) commits, and was said not to")
         }
         all[number].committed = states
+        all[number].result = result
         uncommitted.subtract(states)
         for (child, state) in zip(children, states) {
             checkStored(child, on: hub)
@@ -73,6 +85,15 @@ struct TransactionChecker {
         all[number].isDenied = outcome == .notExecuted
         guard all[number].isDenied != (all[number].committed == nil) else { return }
         hub.complain(.outcome, "transaction \(number) is falsely said to be \(outcome)")
+    }
+
+    /// Checks that a lead's caller gets the result of the attempt that has committed, also from a repeat.
+    func checkResult(of waiter: CallWaiter, on hub: HostedHub) {
+        guard let step = steps[waiter.number], !step.carriesRows, all[step.transaction].lead != nil else { return }
+        let result = all[step.transaction].result.map(CallChecker.bytes)
+        if result == nil || TransactionStep.result(in: waiter.reply) != result {
+            hub.complain(.outcome, "transaction \(step.transaction) returns another result than it has committed")
+        }
     }
 
     private func stored(_ child: ChildID, on hub: HostedHub) -> CallChecker.State? {

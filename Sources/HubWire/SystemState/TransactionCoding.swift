@@ -5,15 +5,23 @@ package import HubCore
 // The wire format of ``TransactionStep``, the argument of the call that takes a transaction from one entity to the
 // next. Its *parts* are the calls that the remaining entities must run. Its *rows* are the states that the earlier
 // entities will have if the transaction commits.
+//
+// If the transaction has a lead, an empty list of parts comes before the real one. Releases before 1.5 refuse that,
+// so they never run a lead's method as an ordinary part.
 extension TransactionStep {
     package func encoded() throws(WireFault) -> [UInt8] {
         var writer = ByteWriter(capacity: rows.reduce(256) { $0 + $1.value.count + 128 })
         writer.varint(UInt64(clamping: time.wholeNanoseconds))
-        writer.u8(isRepeat ? 1 : 0)
+        writer.u8((isRepeat ? 1 : 0) | (isLed ? 2 : 0))
+        if isLed { writer.u8(0) }
         writer.varint(UInt64(parts.count))
         for part in parts { try writer.fields { fields throws(WireFault) in try fields.part(part) } }
         writer.varint(UInt64(rows.count))
         for row in rows { try writer.fields { fields throws(WireFault) in try fields.row(row) } }
+        if born != 0 || failures != 0 {
+            writer.u64(UInt64(bitPattern: born))
+            writer.u8(UInt8(clamping: failures))
+        }
         return writer.bytes
     }
 
@@ -21,17 +29,25 @@ extension TransactionStep {
         self = try bytes.withUnsafeBytes { memory in
             var reader = ByteReader(memory)
             let time = Duration.nanoseconds(Int64(clamping: try reader.varint()))
-            let isRepeat = try reader.u8() & 1 != 0
+            let flags = try reader.u8()
+            let isLed = flags & 2 != 0
+            if isLed { _ = try reader.u8() }
             var parts: [Part] = []
             for _ in 0..<(try reader.count(limit: Limits.transactionEntities)) { parts.append(try reader.part()) }
             var step = TransactionStep(parts)
             step.time = time
-            step.isRepeat = isRepeat
+            step.isRepeat = flags & 1 != 0
+            step.isLed = isLed
             for _ in 0..<(try reader.count(limit: Limits.transactionEntities)) { step.rows.append(try reader.row()) }
-            let ids = step.rows.map(\.child) + parts.map(\.child)
-            guard !parts.isEmpty, zip(ids, ids.dropFirst()).allSatisfy({ $0 < $1 }) else {
-                throw reader.fault(.invalidField)
+            if !reader.isAtEnd {
+                step.born = WallTime(bitPattern: try reader.u64())
+                step.failures = Int(try reader.u8())
             }
+            let ids = step.rows.map(\.child) + parts.map(\.child)
+            let sorted = ids.dropFirst(isLed ? 1 : 0)
+            guard !parts.isEmpty, zip(sorted, sorted.dropFirst()).allSatisfy({ $0 < $1 }),
+                !isLed || !sorted.contains(ids[0]), !step.isForLead || parts.count == 1
+            else { throw reader.fault(.invalidField) }
             return step
         }
     }
@@ -96,15 +112,16 @@ extension FramedStateWriter {
     /// - Parameters:
     ///   - stops: whether the call has asked for the process's stop.
     ///   - key: the call's idempotency key.
+    ///   - reply: what a repeat with that key gets.
     /// - Throws: ``HubError`` if the system state has no room for the draft.
-    package func committing(_ draft: SchedulerDraft, stops: Bool, key: Once?, at wall: WallTime) throws(HubError)
-        -> FramedStateWriter
+    package func committing(_ draft: SchedulerDraft, stops: Bool, key: Once?, reply: StoredReply, at wall: WallTime)
+        throws(HubError) -> FramedStateWriter
     {
         var writer = self
         var draft = draft
         try draft.apply(to: &writer.scheduler)
         if stops { writer.scheduler.saveStopRequest() }
-        if let key { writer.scheduler.finish(key, keeping: .empty, at: wall) }
+        if let key { writer.scheduler.finish(key, keeping: reply, at: wall) }
         // Do not compact the journal, because the row would then have to carry all of it.
         writer.keptUntil = .distantFuture
         return writer

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Distributed
 internal import HubCore
 
 // The caller's side of a transaction: `TransactionScope` records the closure's calls, which then run as one chain
@@ -28,6 +29,61 @@ extension Hub {
     ///   or with ``HubError/Code/invalidConfiguration`` for what cannot be part of a transaction.
     public func transaction(isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Void) async throws
     {
+        let transactions = try checkMayBegin()
+        let scope = TransactionScope(.closure(id), under: CallFrame.current.purpose)
+        try await scope.run(isolation: isolation, body)
+        let systemStates = runtime.handler.systemStates
+        // If the closure made no calls, there is nothing to do.
+        guard let (step, keys) = try scope.recorded(isOrdered: !systemStates.members(without: .unorderedKeys).isEmpty)
+        else { return }
+        do {
+            try await transactions.perform(step, key: keys.first)
+        } catch let error as HubError where error.code == .keyReused && keys.count > 1 {
+            try await transactions.perform(step, key: keys.last)
+        }
+    }
+
+    /// Makes one call of an entity, the *lead*, take effect together with the calls that its method includes.
+    ///
+    /// ```swift
+    /// let number = try await hub.transaction(from: tenant) { try await $0.open(draft) }
+    /// ```
+    ///
+    /// The method adds calls with ``Entity/include(_:_:)``. Its result must have less than 256 KiB. Inside
+    /// ``withIdempotencyKey(_:isolation:_:)``, the transaction happens once, and a repeat returns the same result.
+    /// See <doc:Transactions>.
+    ///
+    /// - Parameters:
+    ///   - lead: an entity of this hub.
+    ///   - isolation: the caller's actor, on which the closure runs.
+    ///   - call: makes one call of the lead, and no other. When that call returns a result, the transaction has
+    ///     committed, whatever the closure does next.
+    /// - Returns: what the closure returns.
+    /// - Throws: the error of any of the methods, and nothing has changed then. ``HubError`` as
+    ///   ``transaction(isolation:_:)`` does, or with ``HubError/Code/unknownMethod`` while a member runs 1.4 or
+    ///   earlier.
+    public func transaction<Lead: Entity, Value>(
+        from lead: Lead, isolation: isolated (any Actor)? = #isolation, _ call: (Lead) async throws -> Value
+    ) async throws -> Value {
+        let transactions = try checkMayBegin()
+        guard lead.id.hub == id else {
+            throw HubError(inTransaction: "\(lead.id) cannot lead a transaction of hub \(id): use its own hub")
+        }
+        if let old = runtime.handler.systemStates.members(without: .ledTransactions).first {
+            let why = "\(old) runs a release without transaction(from:): finish the deploy first"
+            throw HubError(.unknownMethod, why, outcome: .notExecuted)
+        }
+        let scope = TransactionScope(
+            .closureOfLead(lead.id) { try await transactions.perform($0, key: $1) }, under: CallFrame.current.purpose)
+        let reference = try Lead.resolve(id: lead.id, using: lead.actorSystem)
+        let value = try await scope.run(isolation: isolation) { try await call(reference) }
+        // A call without a result has only been recorded, so that a second call is refused before anything changes.
+        _ = try await scope.commitLead()
+        return value
+    }
+
+    /// Throws unless the current task may begin a transaction.
+    private func checkMayBegin() throws(HubError) -> Transactions {
         let frame = CallFrame.current
         try frame.purpose?.transaction?.refuse("begin another transaction", instead: "make all calls in one")
         // Refuse if this task is part of a method call that a process is running.
@@ -39,16 +95,29 @@ extension Hub {
             throw HubError(withoutTransactions: id, on: node.name)
         }
         try transactions.waiting.checkRoom(for: frame, in: id)
-        let scope = TransactionScope(recordingIn: id, under: frame.purpose)
-        try await scope.run(isolation: isolation, body)
-        let systemStates = runtime.handler.systemStates
-        // If the closure made no calls, there is nothing to do.
-        guard let (step, keys) = try scope.recorded(isOrdered: !systemStates.members(without: .unorderedKeys).isEmpty)
-        else { return }
-        do {
-            try await transactions.perform(step, key: keys.first)
-        } catch let error as HubError where error.code == .keyReused && keys.count > 1 {
-            try await transactions.perform(step, key: keys.last)
-        }
+        return transactions
+    }
+}
+
+extension Entity {
+    /// Adds calls of another entity to the transaction that this method leads.
+    ///
+    /// ```swift
+    /// state.last += 1
+    /// try await include(context.hub[Ticket.self, "\(key).\(state.last)"]) { try await $0.open(draft) }
+    /// ```
+    ///
+    /// The calls are only recorded, and run after this method has returned. If one throws, this method is undone too,
+    /// and the caller of ``Hub/transaction(from:isolation:_:)`` gets the error. A lead can include 15 entities, and
+    /// each of them several times.
+    ///
+    /// - Parameters:
+    ///   - other: another entity of this hub.
+    ///   - calls: calls methods that return nothing.
+    /// - Throws: the closure's error, and none of its calls is included then. ``HubError`` if this method leads no
+    ///   transaction, or a call cannot be part of it. That fails the transaction, even if you catch it.
+    public func include<Other: Entity>(_ other: Other, _ calls: (Other) async throws -> Void) async throws {
+        let reference = try Other.resolve(id: other.id, using: actorSystem)
+        try await TransactionScope.include(in: id) { try await calls(reference) }
     }
 }

@@ -150,6 +150,7 @@ final class CallServer: NodePart, Sendable {
         case .waiting, .joined:
             if !isTracked { track(call) }
             if !call.chain.isEmpty { home?.calls.watchWaits(at: call.instance) }
+            if call.method.isStep { call.instance.owner.transactions?.queued(call) }
         case .answer(let stored):
             replyOnceCopied(call, Answer(stored), epoch)
         case .redirectHere:

@@ -74,7 +74,8 @@ extension CallSender {
             guard frame.castTarget?.id == id else { return try await callUntilKnown(id, method, bytes, frame, once) }
             try await castRemotely(id, method, bytes, frame, once: once)
             throw CastSent()
-        case .keep, .cursor, .key, .transaction: return nil
+        case .transaction: return try await purpose.transaction?.commitLead()
+        case .keep, .cursor, .key: return nil
         }
     }
 

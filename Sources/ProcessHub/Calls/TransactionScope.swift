@@ -6,8 +6,20 @@ internal import Synchronization
 /// Keeps the code of a transaction from making calls that could not be rolled back.
 ///
 /// In the transaction's closure, calls are recorded instead of made, and become a ``TransactionStep``. In a method that
-/// runs as part of the transaction, calls are refused.
+/// runs as part of the transaction, calls are refused. The method of a lead may record calls with `include`.
 final class TransactionScope: Sendable {
+    /// The code that the scope surrounds.
+    enum Code {
+        /// The closure of a transaction without a lead.
+        case closure(HubID)
+        /// The closure that calls a lead. `commit` runs the transaction, and returns the lead's encoded result.
+        case closureOfLead(ProcessID, commit: @Sendable (TransactionStep, Once?) async throws -> [UInt8])
+        /// The closure of `include`.
+        case inclusion(HubID)
+        case method
+        case methodOfLead(ChildID)
+    }
+
     private struct State {
         var parts: [TransactionStep.Part] = []
         /// For each part, the hashes of its calls' arguments, which an idempotency key is checked against.
@@ -15,37 +27,51 @@ final class TransactionScope: Sendable {
         /// The first refusal. It fails the transaction even if the user's code catches it.
         var refusal: HubError?
         var isOver = false
+        /// The transaction's outcome, once the lead's call is sent. A later refusal can no longer prevent the commit.
+        var sent: Outcome?
     }
 
-    /// The transaction's hub; `nil` if this scope surrounds a method rather than the closure.
-    private let hub: HubID?
+    private let code: Code
     private let key: (name: String, terms: KeyTerms)?
     private let state = Mutex(State())
 
     /// - Parameter outer: the purpose of the code around the transaction.
-    init(recordingIn hub: HubID? = nil, under outer: CallPurpose? = nil) {
-        self.hub = hub
+    init(_ code: Code, under outer: CallPurpose? = nil) {
+        self.code = code
         if case .key(let name, let terms)? = outer?.sort { key = (name, terms) } else { key = nil }
     }
 
+    /// The transaction's hub; `nil` if this scope surrounds a method rather than a closure.
+    private var hub: HubID? {
+        switch code {
+        case .closure(let hub), .inclusion(let hub): hub
+        case .closureOfLead(let lead, _): lead.hub
+        case .method, .methodOfLead: nil
+        }
+    }
+
     var isRecording: Bool { hub != nil }
+    /// The calls that were recorded or included.
+    var parts: [TransactionStep.Part] { state.withLock { $0.parts } }
 
     /// - Throws: the first refusal, or else the error of `body`. In a method, a refusal is wrapped in ``CallRefused``.
-    func run(isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Void) async throws {
+    func run<Value>(isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Value) async throws
+        -> Value
+    {
         var frame = CallFrame.current
         frame.purpose = CallPurpose(in: self)
-        var failure: (any Error)?
+        let result: Result<Value, any Error>
         do {
-            try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
+            result = .success(try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation))
         } catch {
-            failure = error
+            result = .failure(error)
         }
         let refusal = state.withLock { state in
             state.isOver = true
             return state.refusal
         }
         if let refusal { throw isRecording ? refusal : CallRefused(error: refusal) }
-        if let failure { throw failure }
+        return try result.get()
     }
 
     /// Returns the calls that the closure has recorded; `nil` if it has made none.
@@ -66,8 +92,9 @@ final class TransactionScope: Sendable {
     /// Throws an error that says that `act` is not allowed. A task that has outlived its method is exempt.
     func refuse(_ act: String, instead: String) throws(HubError) {
         guard isRecording || !state.withLock({ $0.isOver }) else { return }
-        let code = isRecording ? "the closure of" : "a method in"
-        throw noted(HubError(inTransaction: "\(code) a transaction cannot \(act): \(instead)"))
+        var place = isRecording ? "the closure of a transaction" : "a method in a transaction"
+        if case .inclusion = code { place = "the closure of include" }
+        throw noted(HubError(inTransaction: "\(place) cannot \(act): \(instead)"))
     }
 
     /// Refuses a stop in the closure of a transaction, because the stop could not be undone if the transaction failed.
@@ -82,13 +109,17 @@ final class TransactionScope: Sendable {
 
     /// Remembers the error if it is the first refusal, and returns it.
     private func noted(_ error: HubError) -> HubError {
-        state.withLock { $0.refusal = $0.refusal ?? error }
-        return error
+        state.withLock { state in
+            var error = error
+            error.outcome = state.sent ?? error.outcome
+            state.refusal = state.refusal ?? error
+            return error
+        }
     }
 
     /// Records a call in the closure, or refuses a call in a method.
     ///
-    /// - Returns: whether the call is recorded. Otherwise it goes on as usual.
+    /// - Returns: whether the call is done with. Otherwise it goes on as usual, or to ``commitLead()``.
     @inline(never)
     func takes(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, returning result: any Any.Type,
@@ -96,7 +127,9 @@ final class TransactionScope: Sendable {
     ) throws -> Bool {
         guard isRecording else {
             if CallFrame.current.purpose?.keepsCall(to: id) == true { return false }
-            try refuse("call \(id).\(method.name)", instead: "use send(to:), or add the call to the transaction")
+            var advice = "use send(to:), or add the call to the transaction"
+            if case .methodOfLead = code { advice = "use include or send(to:)" }
+            try refuse("call \(id).\(method.name)", instead: advice)
             return false
         }
         if let (what, instead) = obstacle(to: id, method, returning: result, sender.kinds) {
@@ -111,7 +144,7 @@ final class TransactionScope: Sendable {
         } catch {
             throw noted(error as? HubError ?? HubError(.unencodableArguments, "\(error)", outcome: .notExecuted))
         }
-        return true
+        return result == Void.self
     }
 
     /// Why a call cannot be part of the transaction, and what to do instead; `nil` if it can.
@@ -123,10 +156,14 @@ final class TransactionScope: Sendable {
         if kinds.plan(of: method.kind)?.entity == nil {
             return ("of a process that is no entity", "make \(method.kind) an Entity, or let a method use send(to:)")
         }
-        if result != Void.self {
-            return (
-                "for a result", "read the value beforehand, outside any key, and let a method throw if it has changed"
-            )
+        switch code {
+        case .closureOfLead(let lead, _) where id.child != lead.child || !parts.isEmpty:
+            return ("beside one call of its lead", "let the lead's method include other calls")
+        case .closure where result != Void.self:
+            return ("for a result", "use transaction(from:), or read the value beforehand, outside any key")
+        case .inclusion where result != Void.self:
+            return ("for a result", "it runs after the lead's method, so call a method that returns nothing")
+        default: break
         }
         switch frame.purpose?.sort {
         case .transaction? where frame.castTarget?.id != id && frame.copyTarget?.id != id: return nil
@@ -148,10 +185,63 @@ final class TransactionScope: Sendable {
                 throw HubError(.wrongKind, "a transaction calls \(part.child) as two kinds", outcome: .notExecuted)
             }
             let count = state.parts[index].calls.count
-            guard index < Limits.transactionEntities, count <= Limits.transactionCalls else {
+            var entities = state.parts.count
+            if case .methodOfLead = code { entities += 1 }
+            guard entities <= Limits.transactionEntities, count <= Limits.transactionCalls else {
                 let limits = "\(Limits.transactionEntities) entities, with \(Limits.transactionCalls) calls each"
                 throw HubError(.tooLarge, "a transaction takes \(limits): use sends for more", outcome: .notExecuted)
             }
+        }
+    }
+}
+
+// MARK: - Transactions with a lead
+
+extension TransactionScope {
+    /// Runs the transaction of the lead's recorded call. A call with a result does this at once, because its closure
+    /// needs the result to go on.
+    ///
+    /// - Returns: the encoded result; `nil` if no call of a lead waits to be sent.
+    func commitLead() async throws -> [UInt8]? {
+        guard case .closureOfLead(let lead, let commit) = code else { return nil }
+        let last = state.withLock { state in
+            defer { if state.refusal == nil, state.sent == nil { state.sent = .unknown } }
+            return state
+        }
+        if let refusal = last.refusal { throw refusal }
+        guard last.sent == nil, let fingerprints = last.fingerprints.first else { return nil }
+        guard fingerprints.count == 1 else { throw noted(HubError(inTransaction: "\(lead) can lead only one call")) }
+        var step = TransactionStep(last.parts)
+        step.isLed = true
+        try step.checkSize()
+        let fingerprint = TransactionAttempts.fingerprint(ofLead: lead.child, call: fingerprints[0])
+        let once = key.map { Once.key(Once.name(ofTransactionKey: $0.name), fingerprint: fingerprint, $0.terms) }
+        let result = try await commit(step, once)
+        state.withLock { $0.sent = .executed }
+        return result
+    }
+
+    /// Adds the calls of `body` to the transaction that the current method leads.
+    static func include(
+        in lead: ProcessID, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Void
+    ) async throws {
+        guard let scope = CallFrame.current.purpose?.transaction, !scope.state.withLock({ $0.isOver }) else {
+            let why = "\(lead) cannot include an entity outside a transaction that it leads"
+            throw HubError(inTransaction: why + ": call the method in hub.transaction(from:), and await each include")
+        }
+        guard case .methodOfLead(lead.child) = scope.code else {
+            return try scope.refuse(
+                "include an entity", instead: "only the method that hub.transaction(from:) calls can do that")
+        }
+        let recording = TransactionScope(.inclusion(lead.hub))
+        do {
+            try await recording.run(isolation: isolation, body)
+            for part in recording.parts {
+                if part.child == lead.child { try scope.refuse("include its own entity", instead: "call the method") }
+                try scope.add(part, 0)
+            }
+        } catch let error as HubError {
+            throw scope.noted(error)
         }
     }
 }

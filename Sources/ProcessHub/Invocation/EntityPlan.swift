@@ -34,9 +34,9 @@ struct EntityPlan: Sendable {
     /// outermost call is concluded.
     let beginCall: @Sendable (any DistributedActor) async throws -> Bool
     let concludeCall: @Sendable (any DistributedActor, _ hasFailed: Bool) async throws -> Void
-    /// Returns the snapshot that the open call would leave, including the call's idempotency key (`Once`). The
-    /// mailbox's cached replies are added later.
-    let previewCall: @Sendable (any DistributedActor, Once?) async throws -> HandedState?
+    /// Returns the snapshot that the open call would leave, including the call's idempotency key (`Once`) with its
+    /// reply. The mailbox's cached replies are added later.
+    let previewCall: @Sendable (any DistributedActor, Once?, StoredReply) async throws -> HandedState?
 
     var kind: ProcessKind { shape.kind }
 

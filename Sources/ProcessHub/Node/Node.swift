@@ -94,6 +94,7 @@ public final class Node: Service, Home {
         var identity = NodeIdentity(cluster: cluster, node: name, incarnation: incarnation)
         identity.features = [
             .systemProcesses, .batchedCopies, .savedStops, .activities, .largeResults, .signals, .unorderedKeys,
+            .ledTransactions,
         ]
         plan = TransportPlan(
             identity: identity, listen: listen,

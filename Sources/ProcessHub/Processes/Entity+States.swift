@@ -39,7 +39,7 @@ extension Entity {
 
     /// Returns the snapshot that the running call would save if its transaction commits, including the call's
     /// idempotency key. The entity's timers, outbox and events stay as they are, and the call can still be rolled back.
-    func previewCall(key: Once?) async throws -> HandedState {
+    func previewCall(key: Once?, reply: StoredReply) async throws -> HandedState {
         while let callBacks = id.info?.entity?.callBacksUnderWay() { await callBacks.wait() }
         guard let cell = id.info?.entity, case let facts = cell.state.withLock({ $0 }), let call = facts.call else {
             throw HubError(.internalFault, "\(id) is in no call", outcome: .notExecuted)
@@ -49,7 +49,7 @@ extension Entity {
         let codec = actorSystem.calls.stateCodec
         let (draft, stops) = cell.state.withLock { _ in (call.draft, call.stops) }
         var writer = try ownSystemState.state.withLock { $0.writer }
-            .committing(draft, stops: stops, key: key, at: actorSystem.calls.wall)
+            .committing(draft, stops: stops, key: key, reply: reply, at: actorSystem.calls.wall)
 
         // The entity stays unchanged if it had its initial state (`first`) before the call, still has it, and has no
         // timers, sends or events.

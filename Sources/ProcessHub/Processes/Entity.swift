@@ -164,7 +164,9 @@ extension Entity {
             concludeCall: { actor, hasFailed in
                 try await own(actor).whenLocal { try await $0.concludeCall(hasFailed: hasFailed) }
             },
-            previewCall: { actor, key in try await own(actor).whenLocal { try await $0.previewCall(key: key) } })
+            previewCall: { actor, key, reply in
+                try await own(actor).whenLocal { try await $0.previewCall(key: key, reply: reply) }
+            })
     }
 
     /// Returns the typed field table from a plan, which must be the plan of this kind.

@@ -16,9 +16,9 @@ internal import Synchronization
 extension Transactions: TransactionHost {
     func takePart(in call: WireCall) async throws -> [UInt8] {
         do {
-            try await run(call)
+            let reply = try await run(call)
             OnceCall.current?.hasRun.store(true, ordering: .relaxed)
-            return []
+            return reply.bytes
         } catch let thrown as ThrownInStep {
             OnceCall.current?.hasRun.store(thrown.hasRun, ordering: .relaxed)
             return try codec.encode(thrown)
@@ -27,8 +27,23 @@ extension Transactions: TransactionHost {
         }
     }
 
+    func queued(_ call: WireCall) {
+        guard (try? TransactionStep(decoding: call.arguments))?.rows.isEmpty == false else { return }
+        refuseSteps(at: call.instance) { $0.noteRows(of: call.request) }
+    }
+
+    /// Refuses the steps that `change` has removed from the mailbox, because they would wait for a lead.
+    private func refuseSteps(at instance: Instance, _ change: (inout Mailbox) -> [TurnID]) {
+        let removed = instance.state.withLock { change(&$0.life.mailbox) }
+        for case .wire(let call) in removed.compactMap(instance.takeWaiter) {
+            // Only steps that could be decoded were marked.
+            guard let step = try? TransactionStep(decoding: call.arguments) else { continue }
+            calls.server.answer(call, .error(held.withLock { $0.refuse(step, at: Clock.elapsed()) }))
+        }
+    }
+
     /// Runs the entity's methods and waits for the commit, as one call that is rolled back if either fails.
-    private func run(_ call: WireCall) async throws {
+    private func run(_ call: WireCall) async throws -> StoredReply {
         let instance = call.instance
         guard let step = try? TransactionStep(decoding: call.arguments), step.parts[0].child == instance.child else {
             throw ArgumentFault(reason: "not a step of a transaction")
@@ -41,11 +56,18 @@ extension Transactions: TransactionHost {
         var participant = Participant(step, call.priority, timeout: durability.transactionTimeout, at: Clock.elapsed())
         let commitWait = committer.expectedWait
         try held.withLock { held throws(HubError) in try held.begin(&participant, commitWait: commitWait) }
+        if step.isForLead { refuseSteps(at: instance) { $0.lead(in: call.turn) } }
         var failure: (any Error)?
+        var reply = StoredReply.empty
         do {
             try await calls.server.supervise(nil, of: instance) {
                 try await committer.checkStore(by: participant.readyBy)
-                let state = try await runMethods(of: participant, in: call)
+                let state = try await runMethods(of: &participant, in: call, reply: &reply)
+                if step.isForLead, home?.mayMixReleases(hub) == true {
+                    // The caller cannot move the included entities, which it does not know. If a move fails, so does
+                    // the step, with an error that names the method.
+                    _ = await moveEntities(of: participant.step.parts.dropFirst(), by: participant.readyBy)
+                }
                 try await traced("wait", of: instance.child) {
                     try await commit(state, of: stream, as: &participant, with: committer, call.stopwatch)
                 }
@@ -53,7 +75,8 @@ extension Transactions: TransactionHost {
         } catch {
             failure = error
         }
-        held.withLock { [participant] in $0.end(participant, at: Clock.elapsed()) }
+        let code = (failure as? HubError)?.code
+        held.withLock { [participant] in $0.end(participant, failing: code, at: Clock.elapsed()) }
         // If the transaction has committed but the call then failed here, only the store has its changes. Treat the
         // outcome as unknown, which restarts the entity from the store.
         end(
@@ -61,6 +84,7 @@ extension Transactions: TransactionHost {
             as: participant.outcome == .executed && failure != nil ? .unknown : participant.outcome)
         if let failure, participant.outcome != .executed || hasCrashed { throw failure }
         call.isCommitted.store(true, ordering: .relaxed)
+        return reply
     }
 
     /// Reports the transaction's outcome to the code that saves the entity.
@@ -74,23 +98,33 @@ extension Transactions: TransactionHost {
     }
 
     /// Runs the entity's recorded calls, and returns the state that a commit would save.
-    private func runMethods(of participant: Participant, in call: WireCall) async throws -> HandedState {
+    ///
+    /// - Parameter reply: is set to the step's reply after a commit.
+    private func runMethods(of participant: inout Participant, in call: WireCall, reply: inout StoredReply)
+        async throws -> HandedState
+    {
         let instance = call.instance
+        let step = participant.step
         let timer = deadlines.add(.action { instance.cancel(call.turn) }, at: participant.readyBy)
         defer { deadlines.cancel(timer) }
         do {
             // Hide the idempotency key: only the first entity gets it, and a method must not depend on which entity is
             // first.
             try await OnceCall.$current.withValue(nil) {
-                for kept in participant.part.calls { try await invoke(kept, on: instance) }
+                for kept in step.parts[0].calls {
+                    let scope = TransactionScope(step.isForLead ? .methodOfLead(instance.child) : .method)
+                    reply = try step.reply(returning: try await invoke(kept, on: instance, in: scope))
+                    if step.isForLead { try participant.include(scope.parts) }
+                }
             }
         } catch {
             throw call.isCancelled ? participant.late : error
         }
         do {
-            guard !call.isCancelled, var state = try await instance.kind.entity?.previewCall(instance.actor, call.once)
+            guard !call.isCancelled,
+                var state = try await instance.kind.entity?.previewCall(instance.actor, call.once, reply)
             else { throw participant.late }
-            state.mailbox = instance.readMailbox { $0.copy(committing: call.request) }
+            state.mailbox = instance.readMailbox { [reply] in $0.copy(committing: call.request, reply: reply) }
             return state
         } catch {
             let why = "\(instance.id): a transaction is undone, because \((error as? SealFault)?.text ?? "\(error)")"
@@ -98,7 +132,8 @@ extension Transactions: TransactionHost {
         }
     }
 
-    private func invoke(_ kept: SavedCall, on instance: Instance) async throws {
+    /// Runs one method, and returns its encoded result.
+    private func invoke(_ kept: SavedCall, on instance: Instance, in scope: TransactionScope) async throws -> [UInt8] {
         let kind = instance.kind
         guard let method = kind.methods[kept.method] else {
             throw HubError(
@@ -110,15 +145,21 @@ extension Transactions: TransactionHost {
         let began = Clock.elapsedNanoseconds()
         defer { if weight > 0 { meter.record(Clock.elapsedNanoseconds() &- began, weight: weight) } }
         var hasRun = false
+        var result: [UInt8] = []
         do {
             try await calls.server.chain(around: method, of: instance, isCast: false).run {
                 hasRun = true
-                try await TransactionScope().run {
-                    _ = try await method.call(on: instance.actor, bytes: kept.arguments, codec: codec)
+                result = try await scope.run {
+                    try await method.call(on: instance.actor, bytes: kept.arguments, codec: codec)
                 }
             }
+            return result
         } catch {
             meter.countError(isDeclared: kind.errors.contains(error))
+            if let fault = error as? ResultFault {
+                throw HubError(
+                    .unencodableResult, "\(instance.id).\(method.name): \(fault.reason)", outcome: .notExecuted)
+            }
             if error is CallRefused || error is ArgumentFault || error is RemoteError { throw error }
             guard let form = kind.errors.encoded(error, with: codec), form.bytes.count <= Limits.keptReplyBytes else {
                 throw kind.described(error, logger)

@@ -9,7 +9,8 @@ internal import Tracing
 /// of the entities.
 ///
 /// The calls that ``TransactionScope`` has recorded wait in ``WaitingTransactions``, and then go as one
-/// ``TransactionStep`` to the entity with the lowest id. ``TransactionAttempts`` decides whether to retry.
+/// ``TransactionStep`` to the lead, or to the entity with the lowest id. ``TransactionAttempts`` decides whether to
+/// retry.
 final class Transactions: NodePart, Sendable {
     let hub: HubID
     let calls: CallDriver
@@ -35,7 +36,13 @@ final class Transactions: NodePart, Sendable {
     var context: NodeContext { calls.context }
 
     /// Runs a transaction inside the caller's interceptors, which see one call of its first entity.
-    func perform(_ step: TransactionStep, key: Once?) async throws {
+    ///
+    /// - Returns: the encoded result of its lead.
+    @discardableResult
+    func perform(_ step: TransactionStep, key: Once?) async throws -> [UInt8] {
+        var step = step
+        step.born = context.clocks.wall
+        var result: [UInt8] = []
         if case .key(_, _, let terms)? = key { try calls.sender.checkBirth(of: terms) }
         let (id, method) = receiver(of: step)
         let deadline = CallFrame.current.explicitLimit ?? Clock.elapsed().advanced(by: callDeadline)
@@ -59,31 +66,31 @@ final class Transactions: NodePart, Sendable {
                     max(frame.urgency, key?.urgency ?? .new), since: Clock.elapsed(), until: deadline)
                 try await waiting.admit(step, priority, in: hub) {
                     try await withOrigin(calls.kinds.keepHistory ? .ofNewTransaction() : nil) {
-                        try await make(attempts, key, frame)
+                        result = try await make(attempts, key, frame)
                     }
                 }
             }
         }
+        return result
     }
 
     /// Sends the transaction to its first entity, and retries until it commits, fails for good or runs out of time.
-    private func make(_ attempts: TransactionAttempts, _ key: Once?, _ frame: CallFrame) async throws {
+    private func make(_ attempts: TransactionAttempts, _ key: Once?, _ frame: CallFrame) async throws -> [UInt8] {
         var attempts = attempts
         var frame = frame
         var retries = MethodRetries()
         while true {
             let step = attempts.step(at: Clock.elapsed())
             let (id, method) = receiver(of: step)
-            let result: [UInt8]
+            let reply: [UInt8]
             do {
-                result = try await traced("attempt", of: id.child) {
+                reply = try await traced("attempt", of: id.child) {
                     try await calls.sender.callRemotely(id, method, encode(step), frame, once: key)
                 }
             } catch var error as HubError {
-                if let pause = retries.pause(after: error),
-                    await moveEntities(of: step, after: pause, by: attempts.deadline)
-                {
-                    continue
+                if let pause = retries.pause(after: error) {
+                    try? await Task.sleep(for: pause)
+                    if await moveEntities(of: step.parts[...], by: attempts.deadline) { continue }
                 }
                 if error.code == .unknownMethod { error.message += ": finish the deploy first" }
                 let pause = try attempts.pause(after: error, at: Clock.elapsed())
@@ -96,16 +103,15 @@ final class Transactions: NodePart, Sendable {
                 if attempts.isInDoubt { frame.leastUrgency = max(frame.leastUrgency, .background) }
                 continue
             }
-            if result.isEmpty { return }
-            throw calls.sender.decoded(try codec.decode(ThrownInStep.self, from: result).error)
+            if let result = TransactionStep.result(in: reply) { return result }
+            throw calls.sender.decoded(try codec.decode(ThrownInStep.self, from: reply).error)
         }
     }
 
-    /// Moves each entity whose host lacks one of its methods. The attempt was rolled back, so it blocks none of the
-    /// entities.
-    private func moveEntities(of step: TransactionStep, after pause: Duration, by end: Instant) async -> Bool {
-        try? await Task.sleep(for: pause)
-        for part in step.parts {
+    /// Moves each entity whose host lacks one of its methods. The transaction must hold none of them, because a move
+    /// waits for the entity's turn.
+    func moveEntities(of parts: ArraySlice<TransactionStep.Part>, by end: Instant) async -> Bool {
+        for part in parts {
             let id = ProcessID(hub: hub, child: part.child)
             for call in part.calls where await home?.move(id, toRun: call.method, of: part.kind, by: end) != true {
                 return false
@@ -146,8 +152,8 @@ final class Transactions: NodePart, Sendable {
     }
 }
 
-/// The result of a step whose method has thrown a registered error, which rolls the transaction back. The result of a
-/// committed step is empty.
+/// The result of a step whose method has thrown a registered error, which rolls the transaction back. For that of a
+/// committed step, see ``TransactionStep/reply(returning:)``.
 ///
 /// It cannot travel as an ordinary error reply, which supports only the errors of the kind that was called.
 struct ThrownInStep: Error, Codable {

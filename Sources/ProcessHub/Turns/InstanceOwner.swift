@@ -20,6 +20,8 @@ protocol StartHooks: Sendable {
 protocol TransactionHost: AnyObject, Sendable {
     /// Runs this entity's part of a transaction, and returns the encoded reply.
     func takePart(in call: WireCall) async throws -> [UInt8]
+    /// Refuses a step that has been queued, if it must not wait for the turn that runs.
+    func queued(_ call: WireCall)
 }
 
 /// A hub as its instances see it: the hub's settings, the services that instances use, and where they report to.

@@ -17,6 +17,11 @@ distributed actor StoryEntity: Entity {
 
     distributed func shift(by number: Int) { state += number }
 
+    distributed func borrow(_ number: Int, from lender: StoryEntity) async throws {
+        state += number
+        try await include(lender) { try await $0.shift(by: -number) }
+    }
+
     distributed func pay(_ other: StoryEntity) async throws {
         state += 1
         try await send(to: other) { try await $0.add(1) }
@@ -103,6 +108,11 @@ extension Story {
     private func transfer(_ number: Int) async throws {
         let error = await failure { [hub] in
             try await withIdempotencyKey("transfer \(number)") {
+                guard number > 0 else {
+                    return try await hub.transaction(from: hub[StoryEntity.self, "lender"]) {
+                        try await $0.borrow(-number, from: hub[StoryEntity.self, "e"])
+                    }
+                }
                 try await hub.transaction {
                     try await hub[StoryEntity.self, "e"].shift(by: number)
                     try await hub[StoryEntity.self, "lender"].shift(by: -number)

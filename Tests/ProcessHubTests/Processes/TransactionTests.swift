@@ -51,6 +51,10 @@ struct TransactionTests {
         func apply(_ change: String) { state.append(change) }
         distributed func look() -> Int { state.count }
         distributed func write(bytes: Int) throws { try record(String(repeating: "x", count: bytes)) }
+        distributed func write(with other: Scroll) async throws {
+            try write(bytes: 1)
+            try await include(other) { try await $0.write(bytes: 1) }
+        }
         distributed func expect(lines: Int) throws { if lines != state.count { throw Failure(lines: state.count) } }
     }
 
@@ -199,11 +203,12 @@ struct TransactionTests {
                 try await cluster.hub.transaction { for scroll in scrolls { try await scroll.write(bytes: 1) } }
                 try await cluster.restartAll(crashing: true)
             }
+            try await cluster.hub.transaction(from: scrolls[1]) { try await $0.write(with: scrolls[0]) }
             let error = await #expect(throws: HubError.self) {
                 try await cluster.hub.transaction { for scroll in scrolls { try await scroll.write(bytes: 600_000) } }
             }
             #expect(error?.code == .tooLarge && error?.outcome == .notExecuted)
-            #expect(try await [scrolls[0].look(), scrolls[1].look()] as [Int] == [3, 2])
+            #expect(try await [scrolls[0].look(), scrolls[1].look()] as [Int] == [4, 3])
         }
     }
 

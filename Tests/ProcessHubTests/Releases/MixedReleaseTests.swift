@@ -16,6 +16,10 @@ distributed actor OldNotebook: Entity {
 
     distributed func add(_ text: String, tone: Tone) { state.append(Note(text: text)) }
     distributed func shout() { state[0].text += "!" }
+    distributed func begin() -> String {
+        state.append(Note(text: "begun"))
+        return "no number"
+    }
     distributed func anonymise(fails: Bool) throws {
         forgetUnknownProperties()
         if fails { throw CancellationError() }
@@ -33,6 +37,12 @@ distributed actor NewNotebook: Entity {
     distributed func shout() { state[0].text += "!" }
     distributed func anonymise(fails: Bool) throws {}
     distributed func sign() { state.append(Note(text: "hi", author: "ada")) }
+    distributed func begin() -> Int { 0 }
+    distributed func signAnother() async throws -> String {
+        let key = "\(Int.random(in: 0 ... .max))"
+        try await include(context.hub[NewNotebook.self, key]) { try await $0.sign() }
+        return key
+    }
     distributed func signLater() async throws {
         try await schedule("sign", after: .seconds(600)) { try await $0.sign() }
     }
@@ -81,6 +91,20 @@ struct MixedReleaseTests {
                 try await cluster.advance(by: .seconds(100))
                 return try await notes("timer", cluster) == ["hi by ada"]
             }
+        }
+    }
+
+    @Test("a lead moves the entities that it includes, and a result that the caller cannot read has committed")
+    func leads() async throws {
+        try await withCanary { cluster in
+            let hub = cluster.hub
+            let key = try await hub.transaction(from: hub[NewNotebook.self, "x"]) { try await $0.signAnother() }
+            #expect(try await notes(key, cluster) == ["hi by ada"])
+            let error = await #expect(throws: HubError.self) {
+                try await hub.transaction(from: hub[NewNotebook.self, "y"]) { try await $0.begin() }
+            }
+            #expect(error?.code == .undecodableResult && error?.outcome == .executed)
+            #expect(try await notes("y", cluster) == ["begun"])
         }
     }
 
