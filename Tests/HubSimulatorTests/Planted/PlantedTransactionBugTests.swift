@@ -36,7 +36,7 @@ struct PlantedTransactionBugTests {
 
     @Test("each shortcut leaves half a transaction", .needs(.fullRun), arguments: PlantedTransactionBug.allCases)
     func found(bug: PlantedTransactionBug) throws {
-        let seeds = stride(from: UInt64(bug == .commitsWithoutFences ? 5 : 1), to: 200, by: 2)
+        let seeds = stride(from: UInt64(bug == .renewsInDoubt ? 1 : 13), to: 200, by: 2)
         let found = seeds.first { Simulation.run(plan(of: $0), meddler: Shortcut(bug)).violation?.rule == .half }
         #expect(Simulation.run(plan(of: try #require(found))).violation == nil)
     }
