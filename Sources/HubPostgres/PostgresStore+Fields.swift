@@ -21,13 +21,14 @@ extension PostgresStore: FieldIndexing {
         }
         var answer = IndexAnswer()
         var counts: [Int: Int] = [:]
-        // With several searches or listings, a fourth column says which search a row belongs to. Sums lack it.
+        // With several searches or listings, a fourth column says which search a row belongs to.
         let isSplit = searches.count + prefixes.count > 1
-        let isSum = searches.contains(where: \.isSum)
-        let finding = Schema.finding(searches: searches.count, listings: prefixes.count)
-        let statement = isSum ? Schema.summing(finding) : finding
+        let aggregate = searches.first?.aggregate
+        let statement =
+            aggregate.map { Schema.computing($0, of: searches, listings: prefixes.count) }
+            ?? Schema.finding(searches: searches.count, listings: prefixes.count)
         for row in try await database.query(
-            statement, all + prefixes.map { .bytes($0) }, columns: isSplit && !isSum ? 4 : 3)
+            statement, all + prefixes.map { .bytes($0) }, columns: isSplit || aggregate != nil ? 4 : 3)
         {
             switch String(decoding: row[0], as: UTF8.self) {
             case "match":
@@ -37,7 +38,9 @@ extension PostgresStore: FieldIndexing {
                 // If the search has reached its limit, record the sort key at which it stopped.
                 if counts[search] == searches.dropFirst(search).first?.limit { answer.ends[search] = row[1] }
             case "value": answer.values[row[2], default: []].append(Array(row[1].dropFirst(row[2].count)))
-            case "sum": answer.sums.append((row[1], String(decoding: row[2], as: UTF8.self)))
+            case "part":
+                let sum = String(decoding: row[2], as: UTF8.self)
+                answer.parts.append(AggregatePart(prefix: row[1], count: number(row[3]), sum: sum))
             case "gap": answer.gaps.append(child(at: row[1]))
             default: answer.count += number(row[1])
             }
@@ -48,7 +51,7 @@ extension PostgresStore: FieldIndexing {
     /// The arguments of `process_hub_find` that follow those of `scope`.
     private func parameters(of search: IndexSearch) -> [PostgresParameter] {
         let tests = search.tests
-        let limit = search.isSum ? Int.max : search.limit
+        let limit = search.aggregate == nil ? search.limit : Int.max
         let how = limit == nil ? "count" : search.isDescending ? "down" : "up"
         return [
             .number(Int64(Limits.scannedEntities + 1)), .bytes(search.range.low), .bytes(search.range.high),

@@ -54,9 +54,8 @@ package struct IndexAnswer: Sendable {
     package var values: [[UInt8]: [[UInt8]]] = [:]
     /// The number of matches, for searches that only count.
     package var count = 0
-    /// The result of searches that sum a field, as decimal text. An empty `value` has the sum of the numbers. Any other
-    /// is a value that the store could not add up, and its `amount` says how often it occurred.
-    package var sums: [(value: [UInt8], amount: String)] = []
+    /// The result of searches with an aggregate. Groups are cut off at one more than ``Limits/queryGroups``.
+    package var parts: [AggregatePart] = []
     package var gaps: [ChildID] = []
 
     package init() {}

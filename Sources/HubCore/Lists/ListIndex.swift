@@ -2,15 +2,21 @@
 
 /// Finds the live lists (continuously updated queries) of one kind that an entity's change may affect, without scanning
 /// all lists. A list is indexed by the hashes of the entities in its result, and by one field value that its query
-/// requires.
+/// requires, or else by all values of a condition with `in`.
 struct ListIndex: Sendable {
     private struct IndexedList: Sendable {
         /// The hashes of the field values that every match of the list's query has.
         let values: [UInt64]
-        /// The value, among `values`, under which the list is indexed.
-        let key: UInt64?
+        /// See ``ListSubject/alternatives``.
+        let alternatives: [Set<UInt64>]
+        /// The values under which the list is indexed.
+        let keys: Set<UInt64>
         /// The hashes of the entities that the result depends on; `nil` if there are too many.
         var entities: Set<UInt64>? = []
+
+        func mayMatch(_ entity: [UInt64]) -> Bool {
+            values.allSatisfy(entity.contains) && alternatives.allSatisfy { !$0.isDisjoint(with: entity) }
+        }
     }
 
     /// The hash of the kind's field definitions on this node. A hint with another layout cannot be compared.
@@ -33,14 +39,16 @@ struct ListIndex: Sendable {
     /// Adds a list, indexed by the value that the fewest lists use so far.
     mutating func add(_ id: ListID, _ subject: ListSubject) {
         let key = subject.values.min { byValue[$0]?.count ?? 0 < byValue[$1]?.count ?? 0 }
-        lists[id] = IndexedList(values: subject.values, key: key)
-        if let key { byValue[key, default: []].insert(id) } else { broad.insert(id) }
+        let keys: Set<UInt64> = key.map { [$0] } ?? subject.alternatives.first ?? []
+        lists[id] = IndexedList(values: subject.values, alternatives: subject.alternatives, keys: keys)
+        for key in keys { byValue[key, default: []].insert(id) }
+        if keys.isEmpty { broad.insert(id) }
     }
 
     mutating func remove(_ id: ListID) {
         set(id, entities: [])
         broad.remove(id)
-        if let key = lists.removeValue(forKey: id)?.key { Self.remove(id, at: key, from: &byValue) }
+        for key in lists.removeValue(forKey: id)?.keys ?? [] { Self.remove(id, at: key, from: &byValue) }
     }
 
     /// Replaces the entities that a list's result depends on.
@@ -48,7 +56,7 @@ struct ListIndex: Sendable {
         guard let old = lists[id], old.entities != entities else { return }
         for entity in old.entities ?? [] { Self.remove(id, at: entity, from: &byEntity) }
         for entity in entities ?? [] { byEntity[entity, default: []].insert(id) }
-        if entities == nil || old.key == nil { broad.insert(id) } else { broad.remove(id) }
+        if entities == nil || old.keys.isEmpty { broad.insert(id) } else { broad.remove(id) }
         lists[id]?.entities = entities
     }
 
@@ -69,7 +77,7 @@ struct ListIndex: Sendable {
             case .gone: break
             case .known(layout, let values) where !values.contains(where: flags.contains):
                 for id in values.flatMap({ byValue[$0] ?? [] })
-                where lists[id]?.values.allSatisfy(values.contains) == true { found.insert(id) }
+                where lists[id]?.mayMatch(values) == true { found.insert(id) }
             case .known, .unknown: return lists.keys.sorted()
             }
         }

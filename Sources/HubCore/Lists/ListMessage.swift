@@ -48,6 +48,8 @@ package struct ListSubject: Equatable, Sendable {
     package let kind: ProcessKind
     package var layout: UInt64 = 0
     package var values: [UInt64] = []
+    /// For each condition with `in`, the hashes of which every match has one.
+    package var alternatives: [Set<UInt64>] = []
     /// A hint with one of these hashes may affect any list of the kind, because only the field's type can compare it.
     package var flags: [UInt64] = []
 
@@ -59,8 +61,10 @@ extension QueryMachine {
         func hash(_ field: Int, _ value: FieldValue) -> UInt64 { XXHash64.hash(fields.prefix(of: field) + value.bytes) }
         var subject = ListSubject(fields.kind)
         subject.layout = XXHash64.hash(fields.layout)
-        subject.values = terms.conditions.filter { $0.isExact && !fields.shapes[$0.field].needsOperator(for: $0) }
-            .map { hash($0.field, $0.value) }
+        let exact = terms.conditions.filter { $0.isExact && !fields.shapes[$0.field].needsOperator(for: $0) }
+        subject.values = exact.filter(\.alternatives.isEmpty).map { hash($0.field, $0.value) }
+        subject.alternatives = exact.filter { !$0.alternatives.isEmpty }
+            .map { Set($0.alternatives.map { hash($0.field, $0.value) }) }
         subject.flags = fields.shapes.indices.filter { fields.shapes[$0].operators.hashesAsRaw != nil }
             .map { hash(fields.flag(of: $0), .none) }
         return subject

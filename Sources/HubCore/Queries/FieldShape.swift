@@ -44,12 +44,14 @@ package struct FieldShape: Sendable {
     /// Whether only the type's own operator can decide a condition.
     func needsOperator(for condition: QueryTerms.Condition) -> Bool {
         if condition.comparison.isOrder { return operators.order != nil }
+        guard condition.alternatives.isEmpty else { return condition.alternatives.contains(where: needsOperator) }
         guard operators.equal != nil, condition.value != .none else { return false }
         return operators.hashesAsRaw == nil || !indexes(condition.value)
     }
 
     /// Returns whether a value meets the condition, by the type's own operators or else by its bytes.
     func accepts(_ value: FieldValue, _ condition: QueryTerms.Condition) -> Bool {
+        guard condition.alternatives.isEmpty else { return condition.alternatives.contains { accepts(value, $0) } }
         let isFound = value.elements.contains { element in
             let answer =
                 condition.comparison.isOrder

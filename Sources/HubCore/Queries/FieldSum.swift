@@ -9,13 +9,13 @@ package struct FieldSum: Sendable {
 
     package init() {}
 
-    package mutating func add(_ value: FieldValue, times: Int = 1) {
+    package mutating func add(_ value: FieldValue) {
         switch value {
-        case .integer(let integer): add(.decimal(String(integer)), times: times)
-        case .number(let other): number += other * Double(times)
+        case .integer(let integer): add(.decimal(String(integer)))
+        case .number(let other): number += other
         case .decimal("NaN"): number = .nan
         case .decimal(let text):
-            let sign = text.utf8.first == UInt8(ascii: "-") ? -times : times
+            let sign = text.utf8.first == UInt8(ascii: "-") ? -1 : 1
             let digits = text.utf8.compactMap { Character(Unicode.Scalar($0)).wholeNumberValue }
             let fraction = text.utf8.drop { $0 != UInt8(ascii: ".") }.dropFirst().count
             for (exponent, digit) in digits.reversed().enumerated() where digit != 0 {

@@ -34,6 +34,28 @@ struct IndexPath {
             }
         }
     }
+
+    /// Returns the conditions for each search of the path. A condition with `in` that the path covers is replaced by
+    /// each of its values in turn, so no two searches find the same entry.
+    ///
+    /// - Returns: `nil` if the fixed fields need more than `most` searches. The last field can do without its own, since
+    ///   its holes are tested then.
+    func split(_ conditions: [QueryTerms.Condition], atMost most: Int) -> [[QueryTerms.Condition]]? {
+        let last = covered.subtracting(fixed).sorted().first { !conditions[$0].alternatives.isEmpty }
+        var searches = [conditions]
+        for position in fixed + [last].compactMap(\.self) {
+            let parts = conditions[position].parts
+            guard searches.count * parts.count <= most else { return position == last ? searches : nil }
+            searches = searches.flatMap { search in
+                parts.map { part in
+                    var search = search
+                    search[position] = part
+                    return search
+                }
+            }
+        }
+        return searches
+    }
 }
 
 extension FieldSet {
@@ -52,9 +74,9 @@ extension FieldSet {
 
 extension [IndexPath] {
     /// Drops the paths that can never read fewer entries than another path.
-    func promising(stopsEarly: (IndexPath) -> Bool) -> [IndexPath] {
+    func promising(isInOrder: (IndexPath) -> Bool) -> [IndexPath] {
         func isNoWorse(_ one: IndexPath, than other: IndexPath) -> Bool {
-            one.covered.isSuperset(of: other.covered) && (stopsEarly(one) || !stopsEarly(other))
+            one.covered.isSuperset(of: other.covered) && (isInOrder(one) || !isInOrder(other))
         }
         return reduce(into: []) { kept, path in
             if kept.contains(where: { isNoWorse($0, than: path) }) { return }
@@ -79,11 +101,12 @@ extension IndexSearch {
         where !path.fixed.contains(position) && !ignored.contains(position) {
             if path.covered.contains(position) {
                 range.narrow(to: condition.range)
-                continue
+                if condition.alternatives.isEmpty { continue }
             }
             let tag = fields.members[condition.field].tag
             let needle = condition.comparison == .contains ? tag + condition.value.bytes : tag
             tests.append((needle, condition.range.after(tag), condition.comparison != .notEqual))
+            for hole in condition.holes { tests.append((needle, hole.after(tag), false)) }
             tags.append(tag)
         }
         // If the index is in the query's order, the range itself skips earlier pages. Otherwise the store must sort.

@@ -14,6 +14,14 @@ package struct IndexSearch: Sendable {
     /// The first entry that begins with `needle` must exist, and be in the range or outside it.
     package typealias Test = (needle: [UInt8], range: ByteRange, isInside: Bool)
 
+    /// What to compute from a field's values, instead of returning the matches.
+    package enum Aggregate: Equatable, Sendable {
+        /// The sum of integers or floating-point numbers.
+        case binarySum
+        case decimalSum
+        case groups
+    }
+
     package let fields: FieldSet
     /// A state whose layout lacks one of these is a *gap*. It cannot be a match too.
     package var tags: [[UInt8]] = []
@@ -27,8 +35,8 @@ package struct IndexSearch: Sendable {
     package let isDescending: Bool
     /// The most matches to return; `nil` for a count.
     package var limit: Int?
-    /// Whether to add the values with ``sortTag``, and not to count.
-    package var isSum = false
+    /// If set, it is computed from the values with which the matches' places begin.
+    package var aggregate: Aggregate?
     /// The largest state to return with its match.
     package var stateBytes = 0
 
@@ -55,16 +63,6 @@ package struct IndexPlan: Sendable {
     /// Whether the entity's state must be read to tell if, and where, a match belongs in the result.
     package func needsState(at place: [UInt8]) -> Bool {
         !undecided.isEmpty || FieldValue.truncatedTextPrefix(at: place) != nil
-    }
-
-    /// Makes all searches add up the field with this tag.
-    fileprivate mutating func sum(_ tag: [UInt8]) {
-        for place in searches.indices {
-            searches[place].isSum = true
-            searches[place].cut = nil
-            searches[place].sortTag = tag
-            searches[place].tags.append(tag)
-        }
     }
 
     /// Quadruples the searches' limits, and stops returning states with the matches.
@@ -112,7 +110,10 @@ extension QueryMachine {
     ///   - indexed: has the tags to search.
     ///   - stored: all values in the index, for those ``fieldsToList`` that have few, and for flags.
     ///   - unfilled: the tags of compound indexes that are not to be used.
-    package func plans(in indexed: FieldSet, stored: [Int: [[UInt8]]], without unfilled: [[UInt8]]) -> [IndexPlan] {
+    ///   - hasLongGroups: whether the grouped field has texts that the index has cut.
+    package func plans(
+        in indexed: FieldSet, stored: [Int: [[UInt8]]], without unfilled: [[UInt8]], hasLongGroups: Bool = false
+    ) -> [IndexPlan] {
         let choices = choices(among: stored)
         // 1. Find what the index cannot decide.
         var plan = IndexPlan()
@@ -124,6 +125,7 @@ extension QueryMachine {
             !indexed.hasLegacyTags && choices[0][$0] == nil && stored[fields.flag(of: $0)]?.isEmpty != true
         }
         plan.undecided += flagged
+        if hasLongGroups, let grouped = terms.grouped { plan.undecided.append(grouped) }
         plan.needsAll = terms.limit == nil && !plan.undecided.isEmpty
         if let sort = terms.sort, customOrderField != nil, choices[0][sort] == nil {
             plan.undecided.append(sort)
@@ -132,31 +134,44 @@ extension QueryMachine {
         // Long texts are cut in the index, so the first and the last match may both turn out not to belong to the page.
         let extra = terms.sort.map { fields.shapes[$0].scalar } == .text ? 3 : 1
         let limit = plan.needsAll ? Limits.scannedEntities + 1 : terms.limit.map { $0 + extra }
-        let sort = plan.needsAll ? nil : terms.sort
+        // An aggregate searches as if it were sorted by its field. The entries of such an index have the field's value,
+        // so no row of a state need be read.
+        let aggregate = plan.needsAll ? nil : self.aggregate
+        let sort = plan.needsAll ? nil : terms.sort ?? terms.summed ?? terms.grouped
         // 2. Find the indexes that can serve the query.
-        let stopsEarly = { [isPaged = terms.limit != nil && !plan.needsAll] (path: IndexPath) in
-            isPaged && path.ranged == sort
-        }
-        func rank(_ path: IndexPath) -> (Int, Int) { (path.covered.min() ?? .max, stopsEarly(path) ? 0 : 1) }
+        let gainsByOrder = aggregate != nil || (terms.limit != nil && !plan.needsAll)
+        let isInOrder = { (path: IndexPath) in gainsByOrder && path.ranged == sort }
+        func rank(_ path: IndexPath) -> (Int, Int) { (path.covered.min() ?? .max, isInOrder(path) ? 0 : 1) }
+        let most = Limits.queryAlternatives.searches / choices.count
         // The conditions of all choices differ only in their values, so one path suits them all.
-        var paths = indexed.paths(for: conditions(with: choices[0]), sort: sort).filter {
-            !unfilled.contains($0.index.tag)
+        let typical = conditions(with: choices[0])
+        var paths = indexed.paths(for: typical, sort: sort).filter {
+            !unfilled.contains($0.index.tag) && $0.split(typical, atMost: most) != nil
+        }
+        // An aggregate reads its whole range, so an order alone does not make a path worth counting.
+        if aggregate != nil, paths.contains(where: { !$0.covered.isEmpty }) {
+            paths.removeAll(where: \.covered.isEmpty)
         }
         // A path that covers a flagged field may be the worst for the search for that flag.
-        if flagged.isEmpty { paths = paths.promising(stopsEarly: stopsEarly) }
+        if flagged.isEmpty { paths = paths.promising(isInOrder: isInOrder) }
         // 3. Make a plan of each, with searches for each combination of values.
-        let blank = IndexSearch(fields: indexed, isDescending: terms.isDescending, limit: limit)
+        let blank = IndexSearch(fields: indexed, isDescending: terms.isDescending, limit: limit, aggregate: aggregate)
         return paths.sorted { rank($0) < rank($1) }.map { path in
             var plan = plan
             if path.index.fields.count > 1 { plan.compound = path.index.tag }
             for choice in choices {
                 let start = plan.needsAll ? [] : start(with: choice)
-                plan.searches += blank.following(
-                    path, conditions(with: choice), flagged: flagged, sort: sort, after: start)
+                for part in path.split(conditions(with: choice), atMost: most) ?? [] {
+                    plan.searches += blank.following(path, part, flagged: flagged, sort: sort, after: start)
+                }
             }
-            if let summed = terms.summed, !plan.needsAll { plan.sum(indexed.members[summed].tag) }
             return plan
         }
+    }
+
+    private var aggregate: IndexSearch.Aggregate? {
+        guard let summed = terms.summed else { return terms.grouped == nil ? nil : .groups }
+        return fields.shapes[summed].scalar == .decimal ? .decimalSum : .binarySum
     }
 
     /// Whether the matches that a search has left for later cannot change the result.
@@ -252,7 +267,7 @@ extension QueryMachine {
         let used = terms.conditions.map(\.field) + [terms.sort].compactMap(\.self)
         var prefixes = used.filter { [.number, .date].contains(fields.shapes[$0].scalar) }
             .map { former.prefix(of: $0) + FieldValue.none.bytes }
-        for condition in terms.conditions {
+        for condition in terms.conditions.flatMap(\.parts) {
             let shape = fields.shapes[condition.field]
             guard shape.scalar == .text, !shape.needsOperator(for: condition) else { continue }
             let bytes = condition.value.bytes

@@ -53,9 +53,13 @@ package struct PlanChoice: Sendable {
     ///
     /// - Parameter sizes: one for each of the ``ranges``. Without any, the first plan runs.
     package mutating func attempts(given sizes: [RangeSize]) -> [Attempt] {
-        let width = plans[0].searches.count
-        guard sizes.count == plans.count * width else { return [Attempt(plan: plans[0], entries: 0)] }
-        let sized = plans.indices.map { (plan: plans[$0], sizes: Array(sizes[($0 * width)...].prefix(width))) }
+        guard !sizes.isEmpty, sizes.count == ranges.count else { return [Attempt(plan: plans[0], entries: 0)] }
+        var sized: [(plan: IndexPlan, sizes: [RangeSize])] = []
+        var rest = sizes[...]
+        for plan in plans {
+            sized.append((plan, Array(rest.prefix(plan.searches.count))))
+            rest = rest.dropFirst(plan.searches.count)
+        }
         let small = sized.filter { $0.sizes.allSatisfy { $0.edge == nil } }
             .map { (plan: $0.plan, count: $0.sizes.map(\.count).reduce(0, +)) }
         if let best = small.min(by: { $0.count < $1.count }) {

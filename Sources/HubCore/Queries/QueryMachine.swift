@@ -17,6 +17,8 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
     private var matches: [Match] = []
     package private(set) var count = 0
     package private(set) var sum = FieldSum()
+    /// The number of matches by the bytes of their grouped field. It stops growing at one group above the limit.
+    private var counts: [[UInt8]: Int] = [:]
 
     /// - Throws: ``HubError`` if the terms do not suit the fields.
     package init(_ terms: QueryTerms, of fields: FieldSet) throws(HubError) {
@@ -79,6 +81,7 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
     package mutating func read(_ child: ChildID, _ values: [FieldValue], _ payload: Payload) {
         guard accepts(values) else { return }
         if let summed = terms.summed { sum.add(values[summed]) }
+        if let grouped = terms.grouped { add(1, toGroup: values[grouped].wholeBytes) }
         let value = terms.sort.map { values[$0].wholeBytes } ?? []
         found(at: value + [FieldSet.space] + child.rawValue.utf8, payload)
     }
@@ -95,15 +98,29 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
     /// Adds matches that the index has only counted.
     package mutating func counted(_ matches: Int) { count += matches }
 
-    /// Takes a part of the sum from an index.
+    /// Adds matches that the index has summed or grouped.
+    package mutating func aggregated(_ part: AggregatePart) {
+        count += part.count
+        guard let summed = terms.summed else { return add(part.count, toGroup: part.prefix) }
+        sum.add(part, of: fields.shapes[summed].scalar)
+    }
+
+    private mutating func add(_ matches: Int, toGroup value: [UInt8]) {
+        if counts.count <= Limits.queryGroups || counts[value] != nil { counts[value, default: 0] += matches }
+    }
+
+    /// The bytes of the grouped field's values with their counts, in the field's order.
     ///
-    /// - Parameters:
-    ///   - bytes: a value that the index cannot add; empty for those that it has added.
-    ///   - amount: how many matches have that value, or else the sum.
-    package mutating func summed(_ bytes: [UInt8], _ amount: String) {
-        guard let summed = terms.summed else { return }
-        if bytes.isEmpty { return sum.add(.decimal(amount)) }
-        sum.add(FieldValue(bytes: bytes, of: fields.shapes[summed].scalar) ?? .none, times: Int(amount) ?? 0)
+    /// - Throws: ``HubError`` if they are too many.
+    package func groups() throws(HubError) -> [(value: [UInt8], count: Int)] {
+        guard let shape = terms.grouped.map({ fields.shapes[$0] }) else { return [] }
+        guard counts.count <= Limits.queryGroups else {
+            let why = "\(shape.name) has more than \(Limits.queryGroups) values to count by: add a condition"
+            throw HubError(.tooLarge, "a query of \(fields.kind): \(why)", outcome: .notExecuted)
+        }
+        return counts.map { (value: $0.key, count: $0.value) }.sorted {
+            shape.isLess($0.value, $1.value) ?? $0.value.lexicographicallyPrecedes($1.value)
+        }
     }
 
     func precedes(_ one: [UInt8], _ other: [UInt8]) -> Bool {

@@ -12,10 +12,14 @@ package struct QueryTerms: Sendable {
         let field: Int
         let comparison: Comparison
         let value: FieldValue
-        /// The bytes of the values that match, or for `notEqual` of those that do not.
+        /// The bytes of the values that match, or for `notEqual` of those that do not. With ``alternatives``, it also
+        /// has the ``holes``.
         private(set) var range: ByteRange
         /// Whether the value is a text so long that an index keeps only its beginning.
-        let isLong: Bool
+        private(set) var isLong: Bool
+        /// For a condition with `in` and several values: an equality for each, in the order of their bytes. `value` is
+        /// then the greatest.
+        private(set) var alternatives: [Condition] = []
 
         package init(_ field: Int, _ comparison: Comparison, _ value: FieldValue) {
             self.field = field
@@ -26,14 +30,39 @@ package struct QueryTerms: Sendable {
             isLong = FieldValue.truncatedTextPrefix(at: bytes) != nil
         }
 
-        /// Whether it asks for one value.
+        /// The condition that a field equals one of the values.
+        package init(_ field: Int, in values: [FieldValue]) {
+            self.init(field, anyOf: values.filter { !$0.isNaN }.map { Condition(field, .equal, $0) })
+        }
+
+        private init(_ field: Int, anyOf equalities: [Condition]) {
+            let distinct = Dictionary(equalities.map { ($0.range.low, $0) }) { first, _ in first }
+                .values.sorted { $0.range.low.lexicographicallyPrecedes($1.range.low) }
+            // Nothing equals NaN, so that stands for an empty list.
+            self = distinct.last ?? Condition(field, .equal, .number(.nan))
+            guard distinct.count > 1 else { return }
+            alternatives = distinct
+            range.low = distinct[0].range.low
+            isLong = distinct.contains(where: \.isLong)
+        }
+
+        /// Whether it asks for one value, or for one of its ``alternatives``.
         var isExact: Bool { (comparison == .equal || comparison == .contains) && !value.isNaN }
+
+        /// The alternatives, or else the condition itself.
+        var parts: [Condition] { alternatives.isEmpty ? [self] : alternatives }
+
+        /// The ranges between the alternatives.
+        var holes: [ByteRange] {
+            zip(alternatives, alternatives.dropFirst()).map { ByteRange(low: $0.range.high, high: $1.range.low) }
+        }
 
         /// The condition to apply to index entries, which is wider if the text is cut there; `nil` if any entry may
         /// match.
         var inIndex: Condition? {
             guard isLong else { return self }
             if comparison == .notEqual { return nil }
+            guard alternatives.isEmpty else { return Condition(field, anyOf: alternatives.compactMap(\.inIndex)) }
             var wider = self
             wider.range = Self.range([.less: .atMost, .greater: .atLeast][comparison] ?? comparison, value.bytes)
             return wider
@@ -58,6 +87,8 @@ package struct QueryTerms: Sendable {
     package var limit: Int? = Limits.queryPage.standard
     /// The field whose values a count also adds.
     package var summed: Int?
+    /// The field for each of whose values a count is made.
+    package var grouped: Int?
     /// The cursor that the previous page has returned.
     package var cursor: String?
 
@@ -68,9 +99,10 @@ package struct QueryTerms: Sendable {
 
     /// A text that is the same for equal queries of a kind, whatever the order of their conditions.
     package var description: String {
-        // A value's bytes are ASCII, and have no space.
-        let all = conditions.map {
-            "\($0.field) \($0.comparison.rawValue) \(String(decoding: $0.value.wholeBytes, as: UTF8.self))"
+        // A value's bytes are ASCII, have no space, and are no prefix of another value's.
+        let all = conditions.map { condition in
+            let values = condition.parts.flatMap(\.value.wholeBytes)
+            return "\(condition.field) \(condition.comparison.rawValue) \(String(decoding: values, as: UTF8.self))"
         }
         return "\(all.sorted().joined(separator: " ")) \(sort ?? -1) \(isDescending) \(limit ?? 0)"
     }
@@ -92,8 +124,14 @@ package struct QueryTerms: Sendable {
             let isNumber = [.integer, .number, .decimal].contains(shape.scalar) && shape.operators.equal == nil
             try check(isNumber && !shape.isList, "\(shape.name) is no plain number: add up a field of its raw value")
         }
+        if let shape = grouped.map({ fields.shapes[$0] }) {
+            try check(!shape.isList, "\(shape.name) is a collection, so count each element with contains")
+        }
         for condition in conditions {
             let shape = fields.shapes[condition.field]
+            try check(
+                condition.alternatives.count <= Limits.queryAlternatives.values,
+                "the list for \(shape.name) has more than \(Limits.queryAlternatives.values) different values")
             try check(
                 shape.isList == (condition.comparison == .contains),
                 "\(shape.name) is \(shape.isList ? "a collection, so use" : "no collection, so do not use") contains")

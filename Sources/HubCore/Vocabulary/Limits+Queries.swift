@@ -26,6 +26,10 @@ extension Limits {
     /// A collection field with more elements or bytes is not indexed, so queries read that entity's state.
     package static let fieldList = (elements: 1_000, bytes: 64 << 10)
     package static let queryConditions = 32
+    /// The different values of a condition with `in`, and the searches that a plan may have for all such conditions.
+    package static let queryAlternatives = (values: 100, searches: 256)
+    /// The values that a query may count by.
+    package static let queryGroups = 1_000
     package static let queryPage = (standard: 100, most: 1_000)
     package static let queryDeadline: Duration = .seconds(15)
     /// The states that one query may read because no index has their fields.

@@ -231,16 +231,23 @@ extension Schema {
     /// searches. The last parameters are the prefixes to list.
     static func finding(searches: Int, listings: Int) -> String {
         if searches + listings == 1 { return call("process_hub_find", parameters: 18) + earlyLocks }
-        let calls = (0..<searches).map { search in
-            let parameters = (1...18).map { "$\(18 * search + $0)" }.joined(separator: ", ")
-            return "select *, int8send(\(search)) from process_hub_find(\(parameters))"
-        }
+        let calls = (0..<searches).map { "select *, int8send(\($0)) from \(findCall(ofSearch: $0))" }
+        return union(of: calls, searches: searches, listings: listings)
+    }
+
+    /// The call of `process_hub_find` with the parameters of one of a statement's searches.
+    static func findCall(ofSearch search: Int) -> String {
+        "process_hub_find(\((1...18).map { "$\(18 * search + $0)" }.joined(separator: ", ")))"
+    }
+
+    /// Joins selections of four columns and the listings, whose prefixes follow the parameters of the searches.
+    static func union(of selections: [String], searches: Int, listings: Int) -> String {
         let lists = (0..<listings).map { listing in
             let prefix = "$\(18 * searches + listing + 1)::bytea"
             let values = listingValues(after: prefix, limit: "$6")
             return "select 'value'::bytea, value, \(prefix), ''::bytea from (\(values)) listing"
         }
-        return "select * from (\((calls + lists).joined(separator: " union all "))) found" + earlyLocks
+        return "select * from (\((selections + lists).joined(separator: " union all "))) found" + earlyLocks
     }
 
     /// Makes a statement lock both tables before it takes its snapshot, which happens only for tables that it names

@@ -33,25 +33,23 @@ extension Query {
     public func liveCount() -> LiveQuery<Int> {
         // A small count is made by listing the keys, so that the list knows its entities and reruns only when one of
         // them changes or another joins. A large one is counted by the store, and reruns on any change.
-        let isLarge = Flag()
+        let isLarge = SharedFlag()
         return live("count", limit: Limits.listedCount, isSorted: false) { keys throws(HubError) in
-            if !isLarge.value.load(ordering: .relaxed), case let few = try await keys.result(within: deadline),
-                few.next == nil
-            {
+            if !isLarge.isSet, case let few = try await keys.result(within: deadline), few.next == nil {
                 return few.list(few.items.count, digest: UInt64(few.items.count))
             }
             var counting = try run(limit: nil)
             counting.isLive = true
             var all = try await counting.result(within: deadline)
             all.entities = nil
-            isLarge.value.store(all.count > Limits.listedCount, ordering: .relaxed)
+            isLarge.isSet = all.count > Limits.listedCount
             return all.list(all.count, digest: UInt64(all.count))
         }
     }
 
     /// Builds a live query that calls `perform` for each run. Queries with equal terms get the same name, and so share
     /// a list.
-    private func live<Value>(
+    func live<Value>(
         _ what: String, limit: Int, wantsStates: Bool = false, isSorted: Bool = true,
         _ perform: @escaping @Sendable (QueryRun<E>) async throws(HubError) -> ListSource.Result
     ) -> LiveQuery<Value> {
@@ -66,12 +64,17 @@ extension Query {
 }
 
 extension QueryRun.Result {
-    fileprivate func list(_ value: some Sendable, digest: UInt64) -> ListSource.Result {
+    func list(_ value: some Sendable, digest: UInt64) -> ListSource.Result {
         ListSource.Result(value: value, digest: digest, entities: entities, unreadable: unreadable, failure: failure)
     }
 }
 
 /// A Boolean that all runs of one query share.
-private final class Flag: Sendable {
-    let value = Atomic(false)
+final class SharedFlag: Sendable {
+    private let value = Atomic(false)
+
+    var isSet: Bool {
+        get { value.load(ordering: .relaxed) }
+        set { value.store(newValue, ordering: .relaxed) }
+    }
 }

@@ -15,8 +15,8 @@ extension Hub {
 ///
 /// | Code | If |
 /// |---|---|
-/// | `invalidConfiguration` | A key path is no field, the field does not suit its use, or the limit or cursor is wrong |
-/// | `tooLarge` | It would read more than 10 000 states, because no index can decide it. Or a sum overflows |
+/// | `invalidConfiguration` | A key path is no field, the field does not suit its use, a list of values is too long, or the limit or cursor is wrong |
+/// | `tooLarge` | It would read more than 10 000 states, because no index can decide it. Or a sum overflows, or a count has over 1 000 groups |
 /// | `overloaded` | More than 10 000 entities lack one of its fields. Try again when the hub has filled it in |
 /// | `undecodableResult` | A state cannot be read. See ``allowingGaps()`` |
 /// | `notStored`, `deadlineExceeded` | The store or a member does not answer |
@@ -40,6 +40,20 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
 
     /// Adds a condition. All must hold, in any order.
     public func `where`(_ condition: QueryCondition<E.State>) -> Query { with { $0.conditions.append(condition) } }
+
+    /// Adds the condition that a field equals one of up to 100 different values. Nothing matches an empty list.
+    ///
+    /// The list for an optional field may have `nil`. An index is searched once for each value, and may give a page for
+    /// each.
+    public func `where`<Value: Equatable>(_ field: KeyPath<E.State, Value>, in values: [Value]) -> Query {
+        self.where(QueryCondition(field, in: values))
+    }
+
+    /// Adds the condition that a field equals one of a set of up to 100 values.
+    @_disfavoredOverload
+    public func `where`<Value: Hashable>(_ field: KeyPath<E.State, Value>, in values: Set<Value>) -> Query {
+        self.where(QueryCondition(field, in: Array(values)))
+    }
 
     /// Adds the condition that a collection has an element.
     public func `where`<List: Collection>(_ field: KeyPath<E.State, List>, contains element: List.Element) -> Query {
@@ -91,7 +105,7 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     /// Prepares one execution, with the key paths resolved to fields. A `limit` of `nil` asks for a count.
     func run(
         limit: Int?, after cursor: QueryCursor? = nil, wantsStates: Bool = false,
-        summing summed: PartialKeyPath<E.State>? = nil
+        summing summed: PartialKeyPath<E.State>? = nil, by grouped: PartialKeyPath<E.State>? = nil
     ) throws(HubError) -> QueryRun<E> {
         let reader = try EntityReader(E.self, in: runtime)
         func field(at path: PartialKeyPath<E.State>) throws(HubError) -> Int {
@@ -101,11 +115,12 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         var terms = QueryTerms()
-        for one in conditions { terms.conditions.append(.init(try field(at: one.path), one.comparison, one.value)) }
+        for one in conditions { terms.conditions.append(one.resolved(try field(at: one.path))) }
         if let sort { terms.sort = try field(at: sort.path); terms.isDescending = sort.order.isDescending }
         terms.limit = limit
         terms.cursor = cursor?.rawValue
         if let summed { terms.summed = try field(at: summed) }
+        if let grouped { terms.grouped = try field(at: grouped) }
         return try QueryRun(terms, reader, wantsStates: wantsStates, allowsGaps: allowsGaps)
     }
 }

@@ -5,14 +5,20 @@ internal import HubCore
 /// A comparison of a field with a value, such as `\.user == "ada"` or `\.total >= 100`.
 public struct QueryCondition<State>: @unchecked Sendable {  // A key path does not change.
     let path: PartialKeyPath<State>
-    let comparison: QueryTerms.Comparison
-    let value: FieldValue
+    /// Makes the condition, given the number of its field.
+    let resolved: @Sendable (Int) -> QueryTerms.Condition
 
     init<Value>(_ path: PartialKeyPath<State>, _ comparison: QueryTerms.Comparison, _ value: Value) {
         self.path = path
-        self.comparison = comparison
         // A type without a `FieldForm` cannot be a field, so the query will fail when it checks the key path.
-        self.value = FieldForm<Value>.known?.value(value) ?? .none
+        let bound = FieldForm<Value>.known?.value(value) ?? FieldValue.none
+        resolved = { QueryTerms.Condition($0, comparison, bound) }
+    }
+
+    init<Value>(_ path: PartialKeyPath<State>, in values: [Value]) {
+        self.path = path
+        let listed = FieldForm<Value>.known.map { values.map($0.value) } ?? []
+        resolved = { QueryTerms.Condition($0, in: listed) }
     }
 }
 

@@ -36,6 +36,7 @@ struct QueryRun<E: Entity>: Sendable {
         var next: String?
         var count = 0
         var sum = FieldSum()
+        var groups: [(value: [UInt8], count: Int)] = []
         /// See ``QueryMachine/entities``. Also includes the unreadable entities; `nil` if there are too many of those.
         var entities: Set<UInt64>? = []
         var unreadable = 0
@@ -112,6 +113,7 @@ struct QueryRun<E: Entity>: Sendable {
         result.next = page.next
         result.count = machine.count
         result.sum = machine.sum
+        result.groups = try machine.groups()
         if isLive { result.entities?.formUnion(machine.entities) }
         let ids = page.matches.map { QueryMachine<FoundState>.child(at: $0.place) }
         let unread = zip(ids, page.matches).filter { if case .stored([]) = $1.payload { wantsStates } else { false } }
@@ -241,8 +243,10 @@ extension QueryRun {
         let unflagged = fields.hasLegacyTags ? machine.fieldsEquatedAsRaw : []
         var attempts = 0
         var unfilled: [[UInt8]] = []
+        var hasLongGroups = false
         while true {
-            let plans = machine.plans(in: fields, stored: stored, without: unfilled).map { plan in
+            let plain = machine.plans(in: fields, stored: stored, without: unfilled, hasLongGroups: hasLongGroups)
+            let plans = plain.map { plan in
                 var plan = plan
                 if wantsStates, plan.searches.count == 1, !plan.needsAll {
                     plan.searches[0].stateBytes = Limits.readInWriteBytes
@@ -262,6 +266,10 @@ extension QueryRun {
             if let tag = plan.compound, try await !canReadAll(for: answer.gaps) {
                 runtime.state.withLock { $0.gapsEncountered }.open()
                 unfilled.append(tag)
+                continue
+            }
+            if answer.parts.contains(where: \.isTruncated) {
+                hasLongGroups = true
                 continue
             }
             if unfilled.isEmpty, !fields.hasLegacyTags { await advise(on: attempt, answer, index) }
@@ -318,7 +326,7 @@ extension QueryRun {
 
     /// Logs advice if the search has read far more index entries than it found matches.
     private func advise(on attempt: PlanChoice.Attempt, _ answer: IndexAnswer, _ index: any FieldIndexing) async {
-        let matches = answer.matches.count + answer.count
+        let matches = answer.matches.count + answer.parts.reduce(answer.count) { $0 + $1.count }
         let waste = QueryMachine<FoundState>.waste(finding: matches)
         var entries = attempt.entries
         // The store does not say how many entries its filters have skipped, so count them for a sample of the queries.
@@ -360,7 +368,7 @@ extension QueryRun {
     /// Returns the fields as release 1.2 has indexed them, if that gives the right result. During an upgrade, most
     /// states have only those entries.
     private func formerFields(in index: any FieldIndexing) async throws -> FieldSet? {
-        guard machine.terms.summed == nil else { return nil }
+        guard machine.terms.summed == nil, machine.terms.grouped == nil else { return nil }
         let former = reader.table.formerSet
         if machine.terms.conditions.isEmpty, machine.terms.sort == nil { return former }
         guard !reader.table.isMigrated, let prefixes = machine.misleadingPrefixes(in: former) else {
@@ -395,7 +403,7 @@ extension QueryRun {
         var seen = Set(found.answer.gaps)
         var unread = found.answer.gaps
         machine.counted(found.answer.count)
-        for (value, amount) in found.answer.sums { machine.summed(value, amount) }
+        for part in found.answer.parts { machine.aggregated(part) }
         for (place, value) in found.answer.matches {
             if readsOneInstant, !value.isEmpty {
                 let id = QueryMachine<FoundState>.child(at: place)

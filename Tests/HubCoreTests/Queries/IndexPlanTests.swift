@@ -30,6 +30,36 @@ struct IndexPlanTests {
         #expect(String(decoding: search.range.low, as: UTF8.self).hasSuffix("sv1!sv0!"))
     }
 
+    @Test("a condition with `in` is a search for each value, unless those would be too many")
+    func alternatives() throws {
+        let fields = try fields([IndexShape(["a", "b"], sortedBy: "c")])
+        func widths(_ size: Int) throws -> [Int] {
+            var terms = QueryTerms()
+            terms.conditions = [0, 1].map { QueryTerms.Condition($0, in: (0..<size).map { .text("v\($0)") }) }
+            terms.sort = 2
+            return try QueryMachine<Int>(terms, of: fields).plans(in: fields, stored: [:], without: [])
+                .map(\.searches.count)
+        }
+        #expect(try widths(3) == [9])
+        #expect(try widths(100) == [100, 100, 1])
+    }
+
+    @Test("a count by a field takes the index that has its values, and refuses too many groups")
+    func groups() throws {
+        let fields = try fields([IndexShape(["a"], sortedBy: "b")])
+        var terms = QueryTerms()
+        terms.conditions = [QueryTerms.Condition(0, .equal, .text("v"))]
+        terms.limit = nil
+        terms.grouped = 1
+        var machine = try QueryMachine<Int>(terms, of: fields)
+        let searches = machine.plans(in: fields, stored: [:], without: []).flatMap(\.searches)
+        #expect(searches.count == 1 && searches[0].cut != nil && searches[0].tests.isEmpty)
+        for group in 0..<Limits.queryGroups { machine.read("Order:1", [.text("v"), .text("\(group)")], 0) }
+        #expect(try machine.groups().count == Limits.queryGroups)
+        machine.read("Order:1", [.text("v"), .text("more")], 0)
+        #expect(throws: HubError.self) { try machine.groups() }
+    }
+
     @Test("a plan in the query's order is tried within the budget, until the smallest range fits")
     func rounds() throws {
         var choice = PlanChoice(among: try plans(equating: [0, 1], in: fields([])))

@@ -62,6 +62,26 @@ private final class Seen<Value: Sendable & Equatable>: Sendable {
 
 @Suite("Live lists and sums", .live)
 struct LiveListTests {
+    @Test("a list with `in` and a count by a field follow entities in and out", .needs(.postgresTrait, .postgres))
+    func alternatives() async throws {
+        try await onPostgres(nodes: 2) { cluster in
+            let query = try cluster.hub(on: "a").query(Pouch.self).where(\.owner, in: ["ada", "bob"])
+            let keys = Seen(query.sorted(by: \.coins).liveKeys()) { $0.items }
+            let counts = Seen(query.liveCount(by: \.owner)) { [$0["ada"], $0["bob"], $0.total] }
+            let others = Seen(query.liveCount(by: \.coins)) { $0.groups.map(\.value) }
+            let steps: [(key: String, owner: String, coins: Int, keys: [String], counts: [Int])] = [
+                ("p", "ada", 2, ["p"], [1, 0, 1]), ("q", "bob", 1, ["q", "p"], [1, 1, 2]),
+                ("p", "bob", 0, ["p", "q"], [0, 2, 2]), ("q", "eve", 1, ["p"], [0, 1, 1]),
+            ]
+            for step in steps {
+                try await cluster.hub[Pouch.self, step.key].put(.init(owner: step.owner, coins: step.coins))
+                try await keys.shows(step.keys)
+                try await counts.shows(step.counts)
+            }
+            try await others.shows([0])
+        }
+    }
+
     private func onPostgres(nodes: Int, _ body: (TestCluster) async throws -> Void) async throws {
         #if Postgres
             let server = try await PostgresServer()

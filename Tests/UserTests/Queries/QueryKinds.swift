@@ -239,9 +239,20 @@ struct RandomQuery {
     private mutating func equate<Value: Equatable>(
         _ path: KeyPath<Sample, Value>, _ values: [Value], _ chance: inout some RandomNumberGenerator
     ) {
+        if Bool.random(using: &chance) { return list(path, values, &chance) }
         let (value, isEqual) = (values.any(&chance), [true, true, false].any(&chance))
         (query, text) = (query.where(isEqual ? path == value : path != value), "\(text) \(path) \(isEqual) \(value)")
         tests.append { ($0[keyPath: path] == value) == isEqual }
+    }
+
+    /// Adds a condition with `in`. Its list may be empty, and may repeat values.
+    private mutating func list<Value: Equatable>(
+        _ path: KeyPath<Sample, Value>, _ values: [Value], _ chance: inout some RandomNumberGenerator
+    ) {
+        let listed = (0..<[0, 1, 2, 2, 3, 5, 9, 40].any(&chance)).map { _ in values.any(&chance) }
+        query = query.where(path, in: listed)
+        text += " \(path) in \(listed)"
+        tests.append { listed.contains($0[keyPath: path]) }
     }
 
     private mutating func compare<Value: Comparable>(

@@ -80,6 +80,34 @@ struct QueryTests {
         #expect(try await random.query.count() == expected.count, "\(random.text)")
         let total = Int(exactly: expected.reduce(Int128(0)) { $0 + Int128($1.value.total) })
         #expect((try? await random.query.sum(\.total)) == total, "\(random.text)")
+        try await checkAggregates(random, expected.map(\.value))
+    }
+
+    /// Checks one more sum or count by a field, which the number of matches chooses.
+    private func checkAggregates(_ random: RandomQuery, _ matches: [Sample]) async throws {
+        func count<Value: Hashable & Sendable>(by field: KeyPath<Sample, Value>) async throws {
+            let groups = try await random.query.count(by: field).groups
+            let expected = Dictionary(matches.map { ($0[keyPath: field], 1) }, uniquingKeysWith: +)
+            let found = Dictionary(groups.map { ($0.value, $0.count) }) { _, _ in -1 }
+            #expect(found == expected, "\(random.text)")
+        }
+        switch (matches.count + random.text.count) % 7 {
+        case 0: try await count(by: \.phase)
+        case 1: try await count(by: \.coupon)
+        case 2: try await count(by: \.mail)
+        case 3: try await count(by: \.former)
+        case 4: try await count(by: \.total)
+        case 5:
+            let sum = try await random.query.sum(\.ratio)
+            let expected = matches.reduce(0) { $0 + $1.ratio }
+            let isClose = sum == expected || abs(sum - expected) < 1e-9 * max(1, abs(expected))
+            #expect(expected.isNaN ? sum.isNaN : isClose, "\(random.text)")
+        default:
+            let sum = try await random.query.where(\.price > -100).where(\.price < 1_000).sum(\.price)
+            let prices: [Decimal] = matches.map(\.price).filter { $0 > -100 && $0 < 1_000 }
+            let expected: Decimal = prices.reduce(0, +)
+            #expect(sum == expected, "\(random.text)")
+        }
     }
 
     @Test("random queries give what plain Swift does", arguments: FullRun.cases([TestStore.shared, .none, .perNode]))
@@ -149,6 +177,8 @@ struct QueryTests {
             let cases: [(Query<Sampled>, QueryCursor?, String)] = [
                 (all.where(\.writes == 1), nil, "is not among its fields"), (all.limit(0), nil, "from 1 to 1000"),
                 (all.sorted(by: \.tags), nil, "has no order"), (all.where(\.tags == []), nil, "use contains"),
+                (all.where(\.total, in: Array(0...100)), nil, "more than 100 different values"),
+                (all.where(\.tags, in: [["a"], ["b"]]), nil, "use contains"),
                 (all.sorted(by: \.total), cursor, "the cursor"), (all, QueryCursor(rawValue: "zz🦀"), "the cursor"),
             ]
             for (query, cursor, reason) in cases {
@@ -156,6 +186,10 @@ struct QueryTests {
                 #expect(error?.message.contains(reason) == true, "\(reason)")
             }
             #expect(try await all.where(\.ratio < .infinity).count() == 0)
+            #expect(
+                try await all.where(\.total, in: Array(0..<100) + [0]).where(\.coupon, in: [nil, "a"]).count() == 2)
+            let listed = await #expect(throws: HubError.self) { try await all.count(by: \.tags) }
+            #expect(listed?.message.contains("is a collection") == true)
             let busy = await #expect(throws: (any Error).self) { try await cluster.hub[Tally.self, "t"].countOthers() }
             #expect("\(busy as Any)".contains("an entity is busy"))
         }
