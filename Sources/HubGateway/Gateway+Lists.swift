@@ -30,6 +30,32 @@ extension Gateway {
         query: @escaping @Sendable (Input, User) async throws -> LiveQuery<Found>,
         show: @escaping @Sendable (Found, User) throws -> Value
     ) throws(HubError) {
+        try expose(list, allow: allow, query: query, showing: { user in .immediate { try show($0, user) } })
+    }
+
+    /// Lets clients follow a query, with a `show` that can await, for example to add a customer's name to each order.
+    ///
+    /// `show` runs for each follower: when the query's result changes, and after each of the client's commands. A change
+    /// of other data that it reads does not make it run. It gets one result at a time, and skips to the latest. A stream
+    /// runs four at once.
+    ///
+    /// It is cancelled after ten seconds. If it throws, the client keeps its last value and is told that the list is
+    /// not live, until a retry succeeds.
+    ///
+    /// - Throws: `HubError` if the name is invalid or already exposed.
+    public func expose<Input, Found, Value>(
+        _ list: LiveList<Input, Value>, allow: @escaping @Sendable (User, Input) async throws -> Bool,
+        query: @escaping @Sendable (Input, User) async throws -> LiveQuery<Found>,
+        show: @escaping @Sendable (Found, User) async throws -> Value
+    ) throws(HubError) {
+        try expose(list, allow: allow, query: query, showing: { user in .awaited { try await show($0, user) } })
+    }
+
+    private func expose<Input, Found, Value>(
+        _ list: LiveList<Input, Value>, allow: @escaping @Sendable (User, Input) async throws -> Bool,
+        query: @escaping @Sendable (Input, User) async throws -> LiveQuery<Found>,
+        showing: @escaping @Sendable (User) -> Show<Found, Value>
+    ) throws(HubError) {
         try add(
             list.name, as: .list,
             .live { feed, caller in
@@ -38,11 +64,9 @@ extension Gateway {
                     try await allow(caller.user, input)
                 }
                 feed.authorization = authorization
-                try await self.serve(list: feed, to: caller) {
+                try await self.serve(list: feed, to: caller, show: showing(caller.user)) {
                     try await authorization.check()
                     do { return try await query(input, caller.user) } catch { throw GatewayFault(preparing: error) }
-                } show: {
-                    try show($0, caller.user)
                 }
             })
         describe(.list, list.name, [.input: Input.self, .output: Value.self])
@@ -51,8 +75,8 @@ extension Gateway {
     /// Runs one client's subscription to a list (a *feed*): follows the query, writes its results, and rebuilds the
     /// query when needed.
     private func serve<Found, Value: Encodable & Sendable>(
-        list feed: FeedWriter, to caller: Caller, query: @escaping @Sendable () async throws -> LiveQuery<Found>,
-        show: @escaping @Sendable (Found) throws -> Value
+        list feed: FeedWriter, to caller: Caller, show: Show<Found, Value>,
+        query: @escaping @Sendable () async throws -> LiveQuery<Found>
     ) async throws {
         // Listen before building the query, so that a command which ends meanwhile is not missed.
         let commands = feed.client.map { hub.listenToSignals(of: Self.channel(of: $0, caller)) }
@@ -141,6 +165,14 @@ extension Gateway {
     }
 }
 
+/// Makes what one user may see of a list's result.
+private enum Show<Found: Sendable, Value: Encodable & Sendable>: Sendable {
+    /// Runs when the stream is ready to write, and its time counts as the user's traffic.
+    case immediate(@Sendable (Found) throws -> Value)
+    /// Runs before that, so that the user's other feeds can write meanwhile.
+    case awaited(@Sendable (Found) async throws -> Value)
+}
+
 extension FeedWriter {
     /// The loops that rebuild a list's query: one periodically, and one after each of the client's commands.
     fileprivate func renewals(
@@ -166,8 +198,8 @@ extension FeedWriter {
     }
 
     /// Writes each result that differs from the last, followed by the keys of the client's commands that it includes.
-    fileprivate func relay<Found>(
-        _ follower: ListFollower<Found>, show: (Found) throws -> some Encodable, code: (HubError) -> String
+    fileprivate func relay<Found, Value>(
+        _ follower: ListFollower<Found>, show: Show<Found, Value>, code: (HubError) -> String
     ) async throws {
         var lastHash: Int?
         var kept: KeptResult?
@@ -175,11 +207,12 @@ extension FeedWriter {
             let lag = try await follower.waitForNews()
             let outdated = ContinuousClock.now - lag
             stream.lag.begin(index, after: lag)
+            let read = try await reader(of: follower, show)
             try await stream.writeLarge(under: authorization) {
                 // If the client was told that the list is behind, send the result even if it has not changed.
                 if stream.lag.end(index) { lastHash = nil }
-                guard let (update, _, keys) = follower.read(again: lastHash == nil) else { return ByteBuffer() }
-                let (snapshot, failure) = try self.news(of: update, show, code)
+                guard let (update, keys, value) = try read(lastHash == nil) else { return ByteBuffer() }
+                let (snapshot, failure) = try self.news(of: update, value, code)
                 let hash = [snapshot.hashValue, failure.hashValue].hashValue
                 var events = ByteBuffer()
                 if exchange(&lastHash, with: hash) != hash {
@@ -192,6 +225,40 @@ extension FeedWriter {
                 meter?.record(update.failure == nil ? .ok : .error, in: .now - outdated, query: follower.queryTime)
                 return events
             }
+        }
+    }
+
+    /// An update, the keys of the commands that it includes, and what the user may see of it.
+    private typealias Shown<Found: Sendable, Value> = (update: LiveQuery<Found>.Update, keys: [String], value: Value?)
+
+    /// Returns a function that gives the list's next update to write. Its argument asks for one even if nothing is new.
+    ///
+    /// An awaited `show` runs here. The keys are read together with its result, so a command that returns meanwhile is
+    /// reported with the next one. The function holds the stream's permit, which bounds the values that wait in memory.
+    private func reader<Found, Value>(of follower: ListFollower<Found>, _ show: Show<Found, Value>) async throws
+        -> (Bool) throws -> Shown<Found, Value>?
+    {
+        switch show {
+        case .immediate(let make):
+            return { again in
+                guard let (update, _, keys) = follower.read(again: again) else { return nil }
+                return (update, keys, try update.shownResult.map(make))
+            }
+        case .awaited(let make):
+            try await authorization?.check()
+            try await stream.shows.acquire()
+            let permit = Permit { [stream] in stream.shows.release() }
+            guard let (update, _, keys) = follower.read(again: true) else { return { _ in nil } }
+            var value: Value?
+            do {
+                if let found = update.shownResult {
+                    value = try await withTimeLimit(stream.limits.showTime) { try await make(found) }
+                }
+            } catch is TimeIsUp {
+                let why = "the list's show took more than \(stream.limits.showTime)"
+                throw HubError(.deadlineExceeded, why, outcome: .notExecuted)
+            }
+            return { [value] _ in withExtendedLifetime(permit) { (update, keys, value) } }
         }
     }
 
@@ -212,7 +279,7 @@ extension FeedWriter {
     /// The `snapshot` event for one update, and the code for an `error` event. A snapshot that is not live carries the
     /// reason too, which the `error` event repeats for clients that know only that event.
     private func news<Found>(
-        of update: LiveQuery<Found>.Update, _ show: (Found) throws -> some Encodable, _ report: (HubError) -> String
+        of update: LiveQuery<Found>.Update, _ value: (some Encodable)?, _ report: (HubError) -> String
     ) throws -> (snapshot: ByteBuffer?, failure: String?) {
         var code: String?
         if let failure = update.failure {
@@ -223,9 +290,19 @@ extension FeedWriter {
             default: return (nil, report(failure))
             }
         }
-        guard let found = update.value else { return (nil, code) }
-        var fields: [String: any Encodable] = ["cursor": "", "value": try show(found)]
+        guard let value else { return (nil, code) }
+        var fields: [String: any Encodable] = ["cursor": "", "value": value]
         fields["code"] = code
         return (try event("snapshot", fields), code)
+    }
+}
+
+extension LiveQuery.Update {
+    /// The result, unless a failure keeps it from being sent.
+    fileprivate var shownResult: Value? {
+        switch failure?.code {
+        case nil, .undecodableResult, .fellBehind: value
+        default: nil
+        }
     }
 }

@@ -51,6 +51,8 @@ public struct GatewayLimits: Sendable {
     var lag = Limits.listLag
     /// How often a list's query is rebuilt.
     var listRefresh = Limits.listRefresh
+    /// How long a list's `show` may await.
+    var showTime = GatewayLimits.requestTime
     /// The lifetime of a stream that makes its user count as present at an entity. With the presence lease that
     /// follows, a vanished user is noticed within a minute.
     var presenceTime = Duration.seconds(35)
@@ -84,6 +86,8 @@ public struct GatewayLimits: Sendable {
     static let partBytes = 32 << 10
     /// The snapshots that a stream fetches at a time, because a client that stalls keeps them all in memory.
     static let snapshots = 4
+    /// The lists of one stream whose `show` may await at a time.
+    static let shows = 4
     /// The results of lists that are kept to make differences: the size of the smallest, and the total of one stream
     /// and of the whole program. Any other list is sent whole.
     static let keptResultBytes = (least: 1 << 10, stream: 4 << 20, all: 128 << 20)

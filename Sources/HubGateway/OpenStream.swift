@@ -36,6 +36,7 @@ final class OpenStream: Identifiable, Sendable {
     private let traffic: Traffic
     private let largeChunk = AsyncSemaphore(permits: 1)
     let snapshots = AsyncSemaphore(permits: GatewayLimits.snapshots)
+    let shows = AsyncSemaphore(permits: GatewayLimits.shows)
 
     private let sendsDifferences: Bool
     private let keptBytes = Atomic(0)

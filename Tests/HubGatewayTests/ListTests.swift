@@ -75,6 +75,67 @@ struct ListTests {
         }
     }
 
+    @Test("a show that awaits holds up no other list, and a command is shown only with a result that has it")
+    func awaitingShow() async throws {
+        try await run { site in
+            let hub = site.cluster.hub
+            let slow = LiveList<Nothing, [Int]>("chore.slow")
+            let begun = Shared<[[Int]]>([])
+            let allowed = Shared(1)
+            try site.gateway.expose(slow, allow: { _, _ in true }) { _, _ in
+                hub.query(Chore.self).liveStates()
+            } show: { page, _ in
+                let steps = page.items.map(\.steps)
+                begun.change { $0.append(steps) }
+                try await eventually { steps.allSatisfy { $0 < allowed.value } }
+                return steps
+            }
+            let client = site.client()
+            let list = await Following<[Int]>()
+            let (quick, other) = await follow(5, with: client)
+            let task = Task { await list.follow(slow, with: client) }
+            defer { for task in [task, other] { task.cancel() } }
+            try await eventually { await MainActor.run { list.isLive && quick.isLive } }
+            _ = try await hub[Chore.self, "a"].step(for: "ada")
+            try await eventually { begun.value.last == [1] }
+            async let command = client.call(Chore.step, "a")
+            try await eventually { await quick.value == [2] }
+            #expect(begun.value.last == [1], "one result at a time")
+            allowed.change { $0 = 2 }
+            #expect(try await command == 2)
+            #expect(await !list.isLive, "the result without the command does not count as showing it")
+            allowed.change { $0 = 3 }
+            try await eventually { await MainActor.run { list.isLive && list.value == [2] } }
+        }
+    }
+
+    @Test("a list whose show throws or hangs is not live, and recovers with its counts by a field")
+    func failingShow() async throws {
+        try await run(limits: { $0.showTime = .milliseconds(200) }) { site in
+            let hub = site.cluster.hub
+            let counts = LiveList<Nothing, QueryCounts<String>>("chore.counts")
+            let fault = Shared("throws")
+            try site.gateway.expose(counts, allow: { _, _ in true }) { _, _ in
+                hub.query(Chore.self).liveCount(by: \.owner)
+            } show: { counts, _ in
+                if fault.value == "throws" { throw Pad.Secret() }
+                if fault.value == "hangs" { try await Task.sleep(for: .seconds(600)) }
+                return counts
+            }
+            _ = try await hub[Chore.self, "a"].step(for: "ada")
+            let list = await Following<QueryCounts<String>>()
+            let task = Task { await list.follow(counts, with: site.client()) }
+            defer { task.cancel() }
+            try await eventually { await list.failure == "internalFault" }
+            fault.change { $0 = "hangs" }
+            try await eventually { await list.failure == "deadlineExceeded" }
+            fault.change { $0 = "" }
+            try await eventually { await MainActor.run { list.isLive && list.value?["ada"] == 1 } }
+            let json = try await Wire.encode(answer: list.value)
+            #expect(String(decoding: json, as: UTF8.self) == #"{"groups":[{"count":1,"value":"ada"}]}"#)
+        }
+    }
+
     @Test("an optimistic update shows once, and goes when its command is refused")
     func optimistic() async throws {
         try await run { site in
