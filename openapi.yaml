@@ -287,6 +287,7 @@ paths:
                         timer: {$ref: "#/components/schemas/Timer"}
                         isRunning: {type: boolean, description: Whether a run has not ended}
                         failure: {type: string, description: Why it counts as failing}
+                        progress: {type: string, description: "Only for a backfill: how far it has come, in words"}
                         runs:
                           description: The last 20 attempts and skipped times, newest first. An attempt whose node ended is missing
                           type: array

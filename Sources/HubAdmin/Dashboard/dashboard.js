@@ -56,8 +56,8 @@ async function ask(path, query, reviver) {
 /** A process is known by its hub and its id; neither has a line feed. */
 const keyOf = ({ hub, id }) => `${hub}\n${id}`;
 const idOf = (key) => key.split("\n")[1];
-/** The name of the job whose entity this is, if any. */
-const jobOf = (key) => idOf(key).match(/^HubJob:(.+)/s)?.[1];
+/** The name of the job or backfill whose entity this is, if any. */
+const jobOf = (key) => idOf(key).match(/^Hub(?:Job|Backfill):(.+)/s)?.[1];
 
 function processPath(key, rest = "") {
     const [hub, id] = key.split("\n");
@@ -474,12 +474,14 @@ async function loadJob(key) {
     const job = jobs.find(({ id }) => id === idOf(key));
     const absence = error ? `Not known: ${error.message}` : "No member declares this job.";
     $("job").hidden = false;
-    $("job").querySelector("button").hidden = !job || job.isRunning;
+    $("job").querySelector("button").hidden = !job || job.isRunning || Boolean(job.progress);
     write($("job"), { next: job ? nextOf(job) : absence, failure: job?.failure });
     showEvents("runs", (job?.runs ?? []).map((run) => ({ time: run.time, isBad: run.result !== "succeeded", text: runLine(run) })));
+    if (job?.progress) $("runs-none").hidden = true;
 }
 
-function nextOf({ timer, isRunning }) {
+function nextOf({ timer, isRunning, progress }) {
+    if (progress) return `Backfill: ${progress}.`;
     const next = timer && `${new Date(timer.nextAttempt).toLocaleString("en-GB")} (${distance(timer.nextAttempt, now())})`;
     return `${isRunning ? "A run is under way. " : ""}${next ? `Next: ${next}, ${ruleOf(timer) ?? "once"}.` : ""}`;
 }

@@ -234,9 +234,9 @@ export function entityView(page) {
      * @param {() => boolean} isWanted
      */
     async function find(address, isWanted) {
-        // Jobs are listed with the timers.
+        // Jobs and backfills are listed with the timers.
         const kinds = /** @type {Kind[]} */ ((await page.ask("v1/kinds")).kinds)
-            .filter(({ name, fields }) => fields && name !== "HubJob");
+            .filter(({ name, fields }) => fields && name !== "HubJob" && name !== "HubBackfill");
         if (!isWanted()) return "";
         const kind = kinds.find(({ name, hub }) => name === address.kind && hub === (address.in || hub));
         $("query").hidden = kinds.length === 0;

@@ -45,6 +45,8 @@ package struct JobsAnswer: Codable, Sendable {
         /// Whether a run has not ended. It may wait for its next attempt.
         package let isRunning: Bool
         package let failure: String?
+        /// Set only for a backfill.
+        package let progress: String?
         /// Newest first.
         package let runs: [Run]
     }
@@ -70,7 +72,7 @@ package struct JobsAnswer: Codable, Sendable {
                 return Row(
                     hub: hub.id.rawValue, id: job.id.rawValue, name: job.name,
                     timer: job.timer.map(ShownPending.Timer.init), isRunning: job.current != nil, failure: job.failure,
-                    runs: runs)
+                    progress: job.progress, runs: runs)
             }
         }
     }

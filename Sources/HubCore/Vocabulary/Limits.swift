@@ -65,6 +65,16 @@ package enum Limits {
     package static let declaredRetry: Duration = .seconds(1)
     /// How soon a node with jobs notices that the members have changed.
     package static let jobPollInterval: Duration = .milliseconds(250)
+    /// The calls a second that a user's backfill may ask for.
+    package static let backfillRate = 1...10_000
+    /// The pages over which it spreads a second's calls, and the steps in which a page grows to its full size.
+    static let backfillPages = (perSecond: 10, sizes: 10)
+    /// How often a backfill looks at calls that keep failing, and how often ``Hub/run(_:progress:)`` tries one.
+    package static let backfillRetry = (pause: Duration.seconds(1), attempts: 10)
+    /// A declared backfill pauses once this many of its calls are failing or dead letters.
+    package static let backfillFailures = deadLetters / 2
+    /// The failed calls of a backfill whose errors are shown.
+    package static let backfillErrors = 100
     /// How long a hub's readiness waits for its declared children to be recorded. They may wait for absent nodes.
     package static let declaredWait: Duration = .seconds(1)
     /// How often an operation checks whether the declared child that it waits for has been recorded.

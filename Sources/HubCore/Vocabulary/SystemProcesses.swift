@@ -18,6 +18,8 @@ extension ProcessKind {
     package static let activity: ProcessKind = "$hub.Activity"
     /// The entity that has the timer of a job. It is no system process.
     package static let job: ProcessKind = "HubJob"
+    /// The entity that makes the calls of a declared backfill. It is no system process either.
+    package static let backfill: ProcessKind = "HubBackfill"
 
     /// Whether this is the kind of a system process. Testing for `$` (0x24) first is a fast path.
     package var isSystem: Bool { rawValue.utf8.first == 0x24 && (self == .drainer || self == .deadLetters) }

@@ -25,8 +25,10 @@ package struct JobStatus: Sendable {
     package var runs: [Run] = []
     /// Why the job counts as failing; `nil` if it is healthy.
     package var failure: String?
+    /// Set only for a ``Backfill``, which is listed with the jobs: how far it has come, in words.
+    package var progress: String?
 
-    package var id: ChildID { ChildID(entity: name, of: .job) }
+    package var id: ChildID { ChildID(entity: name, of: progress == nil ? .job : .backfill) }
 
     /// Fills in the status from the entity's system state, and decides whether the job is failing at the time `wall`.
     fileprivate mutating func read(_ systemState: SystemState, with codec: Codec, at wall: WallTime) {
@@ -50,11 +52,13 @@ package struct JobStatus: Sendable {
 }
 
 extension Hub {
-    /// The status of every job that any member declares, sorted by name. Wakes no job entity.
+    /// The status of every job and backfill that any member declares, sorted by name. Wakes none of their entities.
     package func jobs() async -> [JobStatus] {
         await withTaskGroup(of: JobStatus.self) { group in
             for name in await jobNames() { group.addTask { await self.status(ofJob: name) } }
-            return await group.reduce(into: []) { $0.append($1) }.sorted { $0.name < $1.name }
+            var all = await backfills()
+            for await status in group { all.append(status) }
+            return all.sorted { $0.name < $1.name }
         }
     }
 
@@ -71,7 +75,8 @@ extension Hub {
         var status = JobStatus(name: name)
         let calls = runtime.calls
         switch await calls.deadlines.within(
-            ObservationLimits.timeout, { [id = status.id] in try await self.systemState(of: id) })
+            ObservationLimits.timeout,
+            { [id = status.id] in try await self.savedContents(of: id)?.systemState ?? SystemState() })
         {
         case .success(let systemState)?: status.read(systemState, with: calls.codec, at: calls.wall)
         case .failure(let error)?: status.failure = "its runs cannot be read: \(error)"
@@ -80,12 +85,13 @@ extension Hub {
         return status
     }
 
-    /// Reads an entity's system state from the store, or from its running instance if the hub has no store.
-    private func systemState(of entity: ChildID) async throws -> SystemState {
+    /// Reads an entity's state and system state from the store, or from its running instance if the hub has no store.
+    func savedContents(of entity: ChildID) async throws -> FramedStateContents? {
         var copy = try await runtime.storedCopy(of: entity)
         if runtime.storage == nil, let host = knownChild(entity)?.host?.node {
             copy = try await runtime.ask([(host, StoreInquiry(.live, about: [entity]))]).first?.first?.copy()
         }
-        return try copy.map { try FramedStateContents($0.state).systemState } ?? SystemState()
+        guard let copy, copy.hasState, !copy.state.isBlank else { return nil }
+        return try FramedStateContents(copy.state)
     }
 }

@@ -60,6 +60,7 @@ public final class Hub: Sendable {
         try runtime.hooks.add(
             configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
                 + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)
+        try jobs?.checkBackfills(in: self)
         try node.admit(runtime)
         jobs?.start(in: self)
     }

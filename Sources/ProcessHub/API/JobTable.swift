@@ -4,33 +4,52 @@ internal import HubCore
 internal import Logging
 internal import Synchronization
 
-/// The jobs that a hub's configuration declares on this node.
+/// The jobs and backfills that a hub's configuration declares on this node.
 ///
 /// Each job is scheduled by a ``JobEntity``. Whenever the members change, the table calls `declare()` on each entity,
 /// so that it picks up the current schedule. While members declare different jobs, as during a deploy, the table pins
-/// the entity to a member that has its job (see `JobPlacement`).
+/// the entity to a member that has its job (see `JobPlacement`). In the same round, it resumes each ``BackfillEntity``
+/// whose backfill all members declare.
 final class JobTable: Sendable {
     private struct State {
         weak var runtime: HubRuntime?
         weak var node: Node?
         /// The members at the last round of `declare()` calls, and whether that round succeeded.
         var last: (members: [Member], isDeclared: Bool)?
+        /// The backfills of each member, as last asked.
+        var backfills: [(member: Member, backfills: Set<String>)] = []
     }
 
     let jobs: [String: Job]
+    let backfills: [String: Backfill]
     private let state = Mutex(State())
 
-    /// Adds the jobs' entity kind, their activity and this table to the configuration; `nil` if there are no jobs.
+    /// Adds this table, and the kinds and the activity that it needs, to the configuration; `nil` if it would be empty.
     init?(addedTo configuration: inout HubConfiguration) throws(HubError) {
-        guard !configuration.jobs.isEmpty else {
-            configuration.ignoredKinds.insert(.job)
-            return nil
-        }
+        if configuration.jobs.isEmpty { configuration.ignoredKinds.insert(.job) }
+        if configuration.backfills.isEmpty { configuration.ignoredKinds.insert(.backfill) }
+        if configuration.jobs.isEmpty, configuration.backfills.isEmpty { return nil }
         for job in configuration.jobs { try Self.check(job, among: configuration.jobs) }
         jobs = Dictionary(configuration.jobs.map { ($0.name, $0) }) { $1 }
-        configuration.processes.append(JobEntity.self)
-        configuration.activities.append(JobRun.self)
+        backfills = Dictionary(configuration.backfills.map { ($0.name, $0) }) { $1 }
+        if !jobs.isEmpty {
+            configuration.processes.append(JobEntity.self)
+            configuration.activities.append(JobRun.self)
+        }
+        if !backfills.isEmpty { configuration.processes.append(BackfillEntity.self) }
         configuration.dependencies[JobTable.self] = self
+    }
+
+    /// Throws if a declared backfill is invalid. Its query can be checked only with a hub.
+    func checkBackfills(in hub: Hub) throws(HubError) {
+        let names = hub.runtime.backfillNames + hub.runtime.jobNames
+        for backfill in backfills.values {
+            try backfill.check(in: hub) {
+                if names.count(where: { $0 == backfill.name }) > 1 { return "a job or backfill has the same name" }
+                let kind = backfill.work.kind
+                return hub.runtime.kinds.contains(kind) ? nil : "\(kind) is not among the hub's processes"
+            }
+        }
     }
 
     private static func check(_ job: Job, among all: [Job]) throws(HubError) {
@@ -84,6 +103,7 @@ final class JobTable: Sendable {
         }
         let answers = await hub.runtime.jobs(of: members)
         let isDeclared = await withTaskGroup(of: Bool.self) { group in
+            for name in backfills.keys { group.addTask { (try? await self.resume(backfill: name, in: hub)) != nil } }
             for name in jobs.keys {
                 group.addTask { await self.declare(name, JobPlacement(of: name, among: answers), in: hub) }
             }
@@ -91,6 +111,28 @@ final class JobTable: Sendable {
         }
         state.withLock { $0.last = (members, isDeclared) }
         return isDeclared ? Limits.jobPollInterval : Limits.declaredRetry
+    }
+
+    private func resume(backfill name: String, in hub: Hub) async throws {
+        guard hub.node.traits.weight > 0, try await isDeclaredByAll(name) else { return }
+        try await hub[BackfillEntity.self, name].resume()
+    }
+
+    /// Whether all members that take processes declare the backfill. They are asked again only when they have changed.
+    ///
+    /// - Throws: ``HubError`` if a member does not answer.
+    func isDeclaredByAll(_ backfill: String) async throws -> Bool {
+        guard let hub else { throw CancellationError() }
+        let members = hub.runtime.members
+        var answers = state.withLock { $0.backfills }
+        if answers.count != members.count || !answers.allSatisfy({ members.contains($0.member) }) {
+            answers = await hub.runtime.backfills(of: members)
+            state.withLock { [answers] in $0.backfills = answers }
+        }
+        guard answers.count == members.count else {
+            throw HubError(.deadlineExceeded, "not all members say whether they declare it", outcome: .notExecuted)
+        }
+        return BackfillPace.members(lacking: backfill, among: answers).isEmpty
     }
 
     /// Declares one job, and moves its entity if the placement pins it.

@@ -47,12 +47,24 @@ extension HubRuntime {
 
     /// The members with their jobs, for ``JobPlacement``. A member that does not answer in time is left out.
     func jobs(of members: [Member]) async -> [(member: Member, jobs: Set<String>?)] {
-        await withTaskGroup(of: (member: Member, jobs: Set<String>?)?.self) { group in
+        await answers(of: members) { (member: $0, jobs: try await self.jobs(on: $0.name)) }
+    }
+
+    /// The members with their backfills. A member that does not answer in time is left out.
+    func backfills(of members: [Member]) async -> [(member: Member, backfills: Set<String>)] {
+        await answers(of: members) { member in
+            let rows = try await self.askIfKnown(member.name, StoreInquiry(.backfills)) ?? []
+            return (member: member, backfills: Set(rows.map { DeclaredJob(row: $0).name }))
+        }
+    }
+
+    private func answers<Answer: Sendable>(
+        of members: [Member], _ ask: @escaping @Sendable (Member) async throws -> Answer
+    ) async -> [Answer] {
+        await withTaskGroup(of: Answer?.self) { group in
             for member in members {
                 group.addTask {
-                    try? await self.calls.deadlines.within(ObservationLimits.timeout) {
-                        (member: member, jobs: try await self.jobs(on: member.name))
-                    }?.get()
+                    try? await self.calls.deadlines.within(ObservationLimits.timeout) { try await ask(member) }?.get()
                 }
             }
             return await group.reduce(into: []) { if let answer = $1 { $0.append(answer) } }
@@ -156,6 +168,7 @@ extension HubRuntime {
             if let row = question.states.first { return knownEntities(of: EntitiesQuestion(row: row).kind).map(\.row) }
         case .manifest: return try exchangeManifests(question.states)
         case .jobs: return jobNames.map { DeclaredJob(name: $0).row }
+        case .backfills: return backfillNames.map { DeclaredJob(name: $0).row }
         case .historyTimes: return ownHistoryTimes.map(\.row)
         case .recall: try await startRestored()
         case .release: try await releaseDormant(question.states)

@@ -54,6 +54,7 @@ final class HubRuntime: NodeComponent {
     let kinds: Set<ProcessKind>
     let ignoredKinds: Set<ProcessKind>
     let jobNames: [String]
+    let backfillNames: [String]
     /// Opens when the first attempt to store this release's properties has ended.
     let isReleaseRecorded = Latch()
     /// The calls that the hub's gateways expose to apps; `nil` unless the hub was made for a schema.
@@ -115,6 +116,7 @@ final class HubRuntime: NodeComponent {
         self.kinds = kinds
         ignoredKinds = configuration.ignoredKinds
         jobNames = configuration.jobs.map(\.name)
+        backfillNames = configuration.backfills.map(\.name)
         self.instances = instances
         self.logger = logger
         self.handler = handler

@@ -118,7 +118,7 @@ extension ManifestMessage {
     }
 }
 
-/// A job in a member's configuration. The answer to the topic `jobs` has one for each.
+/// A job or backfill in a member's configuration. The answer to the topic `jobs` or `backfills` has one for each.
 struct DeclaredJob {
     let name: String
 }

@@ -56,6 +56,8 @@ struct StoreInquiry: Sendable {
         case jobs = 72
         /// How long the member keeps the history of each kind. See ``HistoryRetention``.
         case historyTimes
+        /// The member's backfills. See ``DeclaredJob``.
+        case backfills = 78
         /// The successful answer to any request. Its rows depend on the request's topic.
         case answer = 128
         /// The request has failed. The value of the only row is the reason.

@@ -37,7 +37,7 @@ struct FailingWorkTable {
         ) {
             let process = ProcessID(hub: id.hub, child: sender ?? id.child)
             if process.child.isSystem { return }
-            let isJob = process.child.entityName?.kind == .job
+            let isJob = [.job, .backfill].contains(process.child.entityName?.kind)
             work.append(FailingWork(isJob ? .job : sort, of: process, "\(text): \(failures.last)"))
         }
     }

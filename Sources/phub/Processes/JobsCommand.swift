@@ -11,7 +11,7 @@ internal import phubSupport
 struct JobsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "jobs", abstract: "Shows the jobs with their next times and last runs, or runs one now.",
-        discussion: "Times are local.")
+        discussion: "Times are local. Backfills are listed too, with their progress. They run by themselves.")
 
     @Argument(help: "Only this job, with all the runs that it remembers.") var name: String?
     @Flag(help: "Begins a run of that job, and does not wait for it. Its times stay as they are.") var runNow = false
@@ -43,11 +43,12 @@ struct JobsCommand: AsyncParsableCommand {
     }
 
     private func lines(of job: JobsAnswer.Row) -> [String] {
-        let rule = job.timer?.rule ?? job.timer?.periodSeconds.map { "every \(short(.seconds($0)))" }
+        let period = job.timer?.periodSeconds.map { "every \(short(.seconds($0)))" }
+        let rule = job.progress == nil ? job.timer?.rule ?? period : "a backfill"
         let facts: [String?] = [
             job.failure.map { "FAILING: \($0)" },
             job.timer.map { "next: \(LocalTime.text($0.nextAttempt)) (\(ShownTime.distance(of: $0.nextAttempt)))" },
-            job.isRunning ? "a run is under way" : job.runs.isEmpty ? "no runs yet" : nil,
+            job.progress ?? (job.isRunning ? "a run is under way" : job.runs.isEmpty ? "no runs yet" : nil),
         ]
         let runs = job.runs.prefix(name == nil ? 1 : .max).map { run in
             let place = run.result == "skipped" ? "" : " on \(run.node) after \(short(.seconds(run.seconds)))"
