@@ -25,6 +25,7 @@ let package = Package(
         .executable(name: "ClientFuzz", targets: ["ClientFuzz"]),
         .executable(name: "StoreFuzz", targets: ["StoreFuzz"]),
         .executable(name: "ZoneFuzz", targets: ["ZoneFuzz"]),
+        .executable(name: "RowFuzz", targets: ["RowFuzz"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0")
@@ -52,5 +53,6 @@ let package = Package(
         .target(name: "HubStores", dependencies: ["HubCore"], swiftSettings: settings),
         .executableTarget(name: "StoreFuzz", dependencies: ["HubCore", "HubStores"], swiftSettings: settings),
         .executableTarget(name: "ZoneFuzz", swiftSettings: settings),
+        .executableTarget(name: "RowFuzz", swiftSettings: settings),
     ]
 )

@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../Fuzz"
 
 seconds=${1:-30}
-targets=(ValueFuzz FrameFuzz EnvelopeFuzz PeerFuzz StoreFuzz RecordFuzz ClientFuzz ZoneFuzz)
+targets=(ValueFuzz FrameFuzz EnvelopeFuzz PeerFuzz StoreFuzz RecordFuzz ClientFuzz ZoneFuzz RowFuzz)
 if [[ -n ${2:-} ]]; then targets=("$2"); fi
 
 # The backtracer can hang for minutes after a crash.

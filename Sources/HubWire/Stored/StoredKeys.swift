@@ -42,6 +42,9 @@ extension StoredForm {
     /// The hub id of the entities' histories, in the part `child`.
     package static func histories(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\thistory") }
 
+    /// The hub id of the pages of keys that are being erased, in the part `child`.
+    package static func erasedPages(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\terasing") }
+
     /// The hub id of the nodes' sentinels, which show whether a store has lost writes, in the part `hub`.
     package static func sentinels(of hub: HubID) -> HubID {
         HubID(rawValue: short(hub.rawValue) + StoreSentinel.hubSuffix)

@@ -296,6 +296,8 @@ extension Durability: DurabilityDelegate {
         if let time = idleTime(of: stream.child, instance.kind) { idle.watch(instance, stream.id, time, turns: turns) }
     }
 
+    func sleepSoon(_ instance: Instance) { idle.sleepSoon(instance) }
+
     /// Reports the result of a snapshot.
     func took(_ result: Result<HandedState, SealFault>, of instance: Instance) {
         guard let stream = instance.copies else { return }

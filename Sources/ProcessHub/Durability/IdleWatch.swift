@@ -92,6 +92,26 @@ final class IdleWatch: Sendable {
         .sorted { $0.rank > $1.rank }.map(\.stream)
     }
 
+    /// Puts an entity to sleep long before its idle time, unless it gets another call than the one that has woken it.
+    func sleepSoon(_ instance: Instance) {
+        if manualClock == nil, let stream = instance.copies?.id { pollSoon(at: stream, times: Self.earlyPolls) }
+    }
+
+    /// The first poll only notes the call, and a slow save may need some more.
+    private static let earlyPolls = 8
+
+    private func pollSoon(at stream: SnapshotStreamID, times: Int) {
+        let action: @Sendable () -> Void = { [weak self] in
+            guard let self, let (instance, idleness) = watched.withLock({ $0[stream] }),
+                idleness.evictionRank(turns: instance.readMailbox { $0.version }).isCalledAgain == 0,
+                poll(at: stream, isUrgent: true)?.0 != .sleeps, times > 1
+            else { return }
+            pollSoon(at: stream, times: times - 1)
+        }
+        _ = instances.calls.deadlines.add(
+            .action(action), at: Clock.elapsed().advanced(by: Limits.quietBeforePassivation))
+    }
+
     /// Closes the mailbox of an instance that may fall asleep without a last save.
     ///
     /// - Returns: whether it passivates.

@@ -18,6 +18,8 @@ struct EntityReader<E: Entity>: Sendable {
 
     let runtime: HubRuntime
     let table: FieldTable<E.State>
+    /// Is told of each state that has a property which this release lacks, with the path of one.
+    var noteUnknownProperty: (@Sendable (ChildID, String) -> Void)?
     private let plan: KindPlan
     private let entity: EntityPlan
 
@@ -74,11 +76,14 @@ struct EntityReader<E: Entity>: Sendable {
             // Only an actor can apply a journal.
             let actor = try await unattached(id)
             try await plan.handover?.give(handed, actor, codec)
+            if let path = (actor as? E)?.unknownProperties.example { noteUnknownProperty?(id, path) }
             return await (actor as? E)?.whenLocal { $0.state }
         }
         let fresh = await fresh(id)
         let releases = runtime.environment.releases
-        let state = try E.grow(own, to: fresh, after: releases, with: codec).value
+        let grown = try E.grow(own, to: fresh, after: releases, with: codec)
+        if let path = grown.unknown.example { noteUnknownProperty?(id, path) }
+        let state = grown.value
         // Without a store or fields, an entity does not track whether it has changed. Compare it with a new one
         // instead.
         let isUnwatched = runtime.storage == nil && entity.fields == nil && !systemState.hasTimersSendsOrEvents
@@ -113,7 +118,7 @@ struct EntityReader<E: Entity>: Sendable {
     }
 
     /// The state of a newly initialized entity. It is cached, so the initializer runs once for each hub on a node.
-    private func fresh(_ id: ChildID) async -> E.State? {
+    func fresh(_ id: ChildID) async -> E.State? {
         if let known = runtime.state.withLock({ $0.freshStates[ObjectIdentifier(E.self)] }) { return known as? E.State }
         _ = await runtime.environment.releases.isLoaded.wait(atMost: Limits.historyWait)
         guard let fresh = (try? await unattached(id) as? E)?.freshState else { return nil }

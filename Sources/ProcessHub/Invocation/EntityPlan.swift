@@ -24,7 +24,7 @@ struct EntityPlan: Sendable {
     let fieldTable: any AnyObject & Sendable
     /// The method that receives a ``PresenceReport``; `nil` unless the kind tracks presence.
     let presence: MethodPlan?
-    /// The methods that preview and apply a ``StateEdit``.
+    /// The methods that preview and apply a ``StateEdit``, and the one that takes a ``StateImport``.
     let edits: [MethodPlan]
     /// The method that receives a ``TransactionStep``. The hub runs it, and not the actor.
     let step: MethodPlan

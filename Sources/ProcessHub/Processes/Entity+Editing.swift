@@ -23,12 +23,17 @@ extension Entity {
             do {
                 result = try await (actor as? Self)?.whenLocal { try await $0.take(edit, isPreview: isPreview) }
             } catch {
-                let known = error as? HubError
-                let why = (known?.message ?? "\(error)").capped(bytes: Limits.refusalTextBytes)
-                throw CallRefused(error: HubError(known?.code ?? .undecodableArguments, why, outcome: .notExecuted))
+                throw refusal(for: error)
             }
             try await handler.onReturn(value: result)
         }
+    }
+
+    /// What the caller of an edit or an import gets for an error.
+    static func refusal(for error: any Error) -> CallRefused {
+        let known = error as? HubError
+        let why = (known?.message ?? "\(error)").capped(bytes: Limits.refusalTextBytes)
+        return CallRefused(error: HubError(known?.code ?? .undecodableArguments, why, outcome: .notExecuted))
     }
 
     /// Checks an edit against the current state, and applies it unless `isPreview` is set.
@@ -84,8 +89,7 @@ extension Entity {
         if edit.values.isEmpty { return GrownValue(value: state, unknown: unknownProperties) }
         // Refuse a state that does not survive the round trip through JSON. The preview's difference could not show
         // that loss.
-        let exact = ValueEncoder(leaves: .decimalsAsText, limits: ValueLimits(elements: Limits.stateBytes)).sorting
-        if let again: State = try? old.decoded(in: actorSystem), try exact.encode(again) != exact.encode(state) {
+        if let again: State = try? old.decoded(in: actorSystem), try !StateJSON.isSame(again, state) {
             throw StateJSON.fault("the state of \(id.child) has a value that JSON would change, such as a relative URL")
         }
         var json = old
@@ -130,7 +134,8 @@ extension Entity {
         return aside
     }
 
-    private func replace(with edited: State, in instance: Instance, keeping unknown: UnknownProperties) async throws {
+    /// Makes `edited` the state, as a change of the open call.
+    func replace(with edited: State, in instance: Instance, keeping unknown: UnknownProperties) async throws {
         replaceUnknownProperties(with: unknown)
         instance.info.inOpenCall { $0.hasRecorded = true }
         // The journal's changes do not lead to the new state, so the next snapshot must be a whole one.

@@ -142,7 +142,7 @@ extension Entity {
         let changeVersion = (self as? any Journaled.Type)?.changeVersion ?? 1
         let table = try FieldTable(
             fields, indexes: indexes, of: kind, stateVersion: stateVersion, changeVersion: changeVersion)
-        // The library adds methods to an entity for presence reports, operators' edits and steps of transactions.
+        // The library adds methods to an entity for presence reports, edits, imports and steps of transactions.
         let presence = (self as? any PresenceTracking.Type).map {
             MethodPlan(
                 kind: kind, name: MethodName(PresenceReport.name), identifier: "", isIdempotent: true,
@@ -154,7 +154,7 @@ extension Entity {
             hasObjects: !TypeLayout(State.self).objects.isEmpty,
             finishesWhenCancelled: finishesWhenCancelled, shape: StateShape(of: kind, properties: properties),
             fields: fields.isEmpty ? nil : table.set, fieldTable: table, presence: presence,
-            edits: [editPlan(StateEdit.previewMethod), editPlan(StateEdit.method)],
+            edits: [editPlan(StateEdit.previewMethod), editPlan(StateEdit.method), importPlan()],
             step: MethodPlan(kind: kind, name: TransactionStep.method, identifier: "", isIdempotent: false) {
                 _, _, _, _ in
                 throw HubError(.unknownMethod, "\(kind) has no such method", outcome: .notExecuted)

@@ -46,6 +46,8 @@ protocol DurabilityDelegate: AnyObject, Sendable {
     /// See ``DurabilityMachine/followsStop(_:)``. It waits for the first fence, and is `nil` if the task is cancelled.
     func followsStop(_ stream: CopyStream) async -> Bool?
 
+    /// See ``IdleWatch/sleepSoon(_:)``.
+    func sleepSoon(_ instance: Instance)
     /// Reports that an instance has ended, and what it leaves behind.
     func ended(_ instance: Instance, _ remains: InstanceEnd.Remains)
 }

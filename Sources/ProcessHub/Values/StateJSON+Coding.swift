@@ -3,6 +3,7 @@
 internal import Distributed
 internal import Foundation
 internal import HubCore
+internal import HubWire
 
 // Converts between a `Codable` state and the `StateJSON` tree that operators read and edit, without losing precision.
 
@@ -39,6 +40,12 @@ extension StateJSON {
         } catch {
             throw Self.fault((error as? DecodingError)?.words ?? "the state's type refuses it: \(error)")
         }
+    }
+
+    /// Whether two states would be stored as the same. It shows whether a state has survived its way through JSON.
+    static func isSame<State: Encodable>(_ first: State, _ second: State) throws -> Bool {
+        let exact = ValueEncoder(leaves: .decimalsAsText, limits: ValueLimits(elements: Limits.stateBytes)).sorting
+        return try exact.encode(first) == exact.encode(second)
     }
 
     /// Compares the error with one that a fraction causes, because Foundation's words may differ between platforms.

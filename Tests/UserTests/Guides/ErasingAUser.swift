@@ -46,29 +46,22 @@ struct ErasingAUserTests {
 
     // Doc: ErasingData.md
     distributed actor Erasure: Entity {
-        struct State: Codable { var orders: [String] = [], isDone = false }
-        var state = State()
+        var state = false
 
-        distributed func isDone() -> Bool { state.isDone }
+        distributed func isDone() -> Bool { state }
 
         distributed func begin() async throws {
-            state.isDone = false
-            try await scheduleStep()
+            state = false
+            try await schedule("step", after: .seconds(1), deadline: .seconds(600)) { try await $0.step() }
         }
 
         distributed func step() async throws {
             let hub = context.hub
-            for order in state.orders { try await hub.erase(Order.self, order) }
             try await hub.erase(Customer.self, key)
-            let rooms = try await hub.query(Room.self).where(\.authors, contains: key).limit(10).keys().items
+            let rooms = try await hub.query(Room.self).where(\.authors, contains: key).keys().items
             for room in rooms { try await hub[Room.self, room].forget(key) }
-            state.orders = try await hub.query(Order.self).where(\.user == key).limit(10).keys().items
-            state.isDone = state.orders.isEmpty && rooms.isEmpty
-            if !state.isDone { try await scheduleStep() }
-        }
-
-        private func scheduleStep() async throws {
-            try await schedule("step", after: .seconds(1), deadline: .seconds(120)) { try await $0.step() }
+            let orders = try await hub.query(Order.self).where(\.user == key).eraseAll()
+            if orders == 0, rooms.isEmpty { state = true } else { try await begin() }
         }
     }
     // Doc: end

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The limits of exporting, importing and erasing many entities.
+package enum BulkLimits {
+    /// The most lines, and about the most bytes, that one step of an export or an import handles.
+    package static let batch = (lines: 500, bytes: 1 << 20)
+    /// The lines of an export's first step, when the size of the states is not known yet.
+    static let firstLines = 8
+    /// The longest line of an import. JSON can be several times as large as the state that it describes.
+    static let lineBytes = 8 << 20
+    /// How many bad lines an error names.
+    static let namedFaults = 20
+    /// How many entities one step of an erasure records and erases.
+    static let erasedPage = 200
+    /// How many entities are imported or erased at a time. Other calls wait behind no more than these.
+    static let concurrency = (imports: 8, erasures: 16)
+    /// How long the work on one entity is repeated while the cluster is overloaded or loses a node.
+    static let patience: Duration = .seconds(30)
+    /// The first pause before such a repeat, which doubles up to the longest.
+    static let pause = (first: Duration.milliseconds(20), longest: Duration.seconds(1))
+    /// After this time, an erasure that has not reached an entity of its recorded page no longer will.
+    static let abandonedPage: Duration = .seconds(3_600)
+}

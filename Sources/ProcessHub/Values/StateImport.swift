@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HubCore
+
+/// The first state of an imported entity. It is encoded as a stored state is, so a host with another release reads it
+/// by the same rules.
+struct StateImport: Codable, Sendable {
+    /// The library's method that takes an import. A node of an earlier version lacks it, and so refuses the call.
+    static let method: MethodName = "(import)"
+    /// The largest state, which must fit into the arguments of one call.
+    static let stateBytes = 1_000_000
+
+    let stateVersion: UInt64
+    let state: Data
+
+    /// - Throws: ``HubError`` if the state is too large.
+    init(_ bytes: [UInt8], stateVersion: Int) throws(HubError) {
+        guard bytes.count <= Self.stateBytes else {
+            let why = "the state has \(bytes.count) bytes, and an import takes at most \(Self.stateBytes)"
+            throw HubError(.tooLarge, why, outcome: .notExecuted)
+        }
+        self.stateVersion = UInt64(stateVersion)
+        state = Data(bytes)
+    }
+}
