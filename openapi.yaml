@@ -936,6 +936,90 @@ paths:
                   count: {type: integer}
                   unreadable: {type: integer, description: Those left out because their states cannot be read}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/entities/export:
+    get:
+      tags: [state]
+      summary: A page of entities as JSON lines that an import reads; needs the full token
+      operationId: exportEntities
+      parameters:
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
+        - {$ref: "#/components/parameters/hub"}
+        - {name: where, in: query, description: As for `/v1/entities`, schema: {type: array, items: {type: string}, examples: [["user=ada"]]}}
+        - {name: after, in: query, description: The `next` of the previous page, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+      responses:
+        "200":
+          description: The page
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BulkPage"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/entities/import:
+    post:
+      tags: [state]
+      summary: Creates those entities of some rows that do not exist
+      operationId: importEntities
+      parameters:
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
+        - {$ref: "#/components/parameters/hub"}
+        - {name: preview, in: query, description: Whether only to check the rows, schema: {type: boolean, default: false}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [rows]
+              properties:
+                header: {$ref: "#/components/schemas/ImportRow"}
+                rows: {type: array, maxItems: 500, items: {$ref: "#/components/schemas/ImportRow"}}
+      responses:
+        "200":
+          description: If a row has a fault, nothing was created
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [created, faults]
+                properties:
+                  created: {type: integer}
+                  faults:
+                    type: array
+                    items: {type: object, required: [line, reason], properties: {line: {type: integer}, reason: {type: string}}}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/entities/erase:
+    post:
+      tags: [state]
+      summary: Erases a page of the entities that meet the conditions; after the last, post to `finish-erasing`
+      operationId: eraseEntities
+      parameters:
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
+        - {$ref: "#/components/parameters/hub"}
+        - {name: where, in: query, description: As for `/v1/entities`, schema: {type: array, items: {type: string}, examples: [["user=ada"]]}}
+        - {name: after, in: query, description: The `next` of the previous page, schema: {type: string}}
+        - {name: all, in: query, description: Must be true if there is no condition, schema: {type: boolean, default: false}}
+      responses:
+        "200":
+          description: The page
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BulkPage"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/entities/finish-erasing:
+    post:
+      tags: [state]
+      summary: Finishes the entities that interrupted erasures of the kind have left half erased
+      operationId: finishErasing
+      parameters:
+        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
+        - {$ref: "#/components/parameters/hub"}
+      responses:
+        "200":
+          description: Their number
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BulkPage"}
+        default: {$ref: "#/components/responses/Fault"}
   /v1/set-aside:
     parameters:
       - {$ref: "#/components/parameters/hub"}
@@ -1464,6 +1548,19 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Fault"}
   schemas:
+    BulkPage:
+      type: object
+      required: [count]
+      properties:
+        count: {type: integer}
+        lines: {type: string, description: Only in an export}
+        next: {type: string, description: The cursor of the next page; missing on the last}
+    ImportRow:
+      type: object
+      required: [line, cells]
+      properties:
+        line: {type: integer, description: Its number in the file}
+        cells: {type: array, items: {type: string}, description: "The cells of CSV, or without a header one line of JSON"}
     Difference:
       type: object
       required: [changes, count]

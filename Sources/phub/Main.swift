@@ -38,7 +38,7 @@ struct Phub: AsyncParsableCommand {
                 name: "State",
                 subcommands: [
                     StateCommand.self, HistoryCommand.self, EditCommand.self, RevertCommand.self, BackupCommand.self,
-                    RestoreCommand.self, SetAsideCommand.self,
+                    RestoreCommand.self, SetAsideCommand.self, ExportCommand.self, ImportCommand.self,
                 ]),
             CommandGroup(name: "Try and test", subcommands: [DemoCommand.self, DevCommand.self]),
         ])

@@ -21,7 +21,7 @@ import { maskChange } from "./secrets.js";
 
 const $ = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));
 
-const deeds = new Map([["(edit)", "Edited"], ["(stop)", "Stopped and deleted"]]);
+const deeds = new Map([["(edit)", "Edited"], ["(import)", "Imported"], ["(stop)", "Stopped and deleted"]]);
 
 /** @type {Record<string, string[]>} The words for each origin: without a name, and before one. */
 const origins = {

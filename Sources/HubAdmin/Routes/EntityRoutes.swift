@@ -24,7 +24,7 @@ struct EntityRoutes: Sendable {
     }
 
     /// Parses the kind and the `where` conditions of a request.
-    private func query(_ request: AdminRequest) throws -> (
+    func query(_ request: AdminRequest) throws -> (
         hub: Hub, kind: ProcessKind, fields: [FieldShape], terms: QueryTerms
     ) {
         guard let name = request["kind"] else { throw AdminFault.bad("the parameter \"kind\" is missing") }

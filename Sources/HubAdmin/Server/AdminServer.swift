@@ -39,6 +39,7 @@ struct AdminServer: Sendable {
         routes += OverviewRoutes(hubs: hubs).all + KindRoutes(hubs: hubs).all + SubscriptionRoutes(hubs: hubs).all
         routes += StateRoutes(hubs: hubs).all + BackupRoutes(hubs: hubs).all + EntityRoutes(hubs: hubs).all
         routes += EditRoutes(hubs: hubs).all + HistoryRoutes(hubs: hubs).all + JobRoutes(hubs: hubs).all
+        routes += BulkRoutes(hubs: hubs).all
         guard let metrics else { return routes }
         let census = Census(of: node)
         return routes + [

@@ -92,27 +92,6 @@ struct StopCommand: AsyncParsableCommand {
     }
 }
 
-/// Stops a process and deletes all its data.
-struct EraseCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "erase", abstract: "Stops a process and deletes its data, also what a stop leaves behind.",
-        discussion: """
-            Its state, journal, events, answers, states that were set aside and the arguments of its dead letters \
-            go. Its sends end first. Its id and the digests of its idempotency keys stay. It also works for a process \
-            that has stopped, and is safe to repeat. Earlier backups keep the data. At a terminal, it asks first.
-            """)
-
-    @OptionGroup var process: ProcessOptions
-    @OptionGroup var confirmation: Confirmation
-
-    func run() async throws {
-        if confirmation.asks { try confirmation.ask("Erase \(process.id) and all its data?") }
-        // Wait longer than the node does, so that the node's own error arrives.
-        let data = try await process.ask(.POST, "erase", within: .seconds(60))
-        try process.admin.tell(data) { (answer: ChangeAnswer) in answer.words(process.id, "is erased") }
-    }
-}
-
 /// Restarts a process immediately.
 struct RestartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

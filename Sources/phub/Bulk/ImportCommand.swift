@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ArgumentParser
+internal import Foundation
+internal import NIOHTTP1
+internal import ProcessHub
+
+/// Creates entities from a file of JSON lines or CSV.
+struct ImportCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "import", abstract: "Creates entities from JSON lines or CSV, and never overwrites one.",
+        discussion: """
+            For example: phub import Ticket tickets.jsonl
+
+            JSON lines are as `phub export` writes them. CSV has a header with the column "key" and the names of \
+            properties. A property that the file lacks keeps its initial value.
+
+            The command stops at a bad line, so try --dry-run first. Repeat it to go on after an error or an \
+            interruption.
+            """)
+
+    @Argument(help: "The kind of entity.") var kind: String
+    @Argument(help: "The file, on this machine; - for standard input.") var file: String
+    @Flag(help: "Only checks every line against the type.") var dryRun = false
+    @Option(help: "Its hub, if several hubs run the kind.") var hub: String?
+    @OptionGroup var admin: AdminOptions
+
+    func run() async throws {
+        let run = try BulkRun(kind, in: hub, admin)
+        let done = try await run.perform(advice: dryRun ? "nothing was changed" : "repeat the import to go on") {
+            try await Bulk.importFile(file == "-" ? nil : file, isDryRun: dryRun) { progress in
+                run.show(words(progress))
+            } step: { batch in
+                try await run.ask(.POST, "import", ["preview": "\(dryRun)"], body: try JSONEncoder().encode(batch))
+            }
+        }
+        try admin.tell(try JSONEncoder().encode(done)) { (done: ImportProgress) in
+            words(done) + (dryRun ? "; nothing was changed" : "")
+        }
+    }
+
+    private func words(_ done: ImportProgress) -> String {
+        dryRun ? "\(done.checked) valid" : "\(done.created) created, \(done.existing) already there"
+    }
+}
