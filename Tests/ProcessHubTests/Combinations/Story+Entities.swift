@@ -197,6 +197,12 @@ extension Story {
         _ = try await withIdempotencyKey("k") { try await shop.add(1) }
         try await hub.erase(StoryEntity.self, "shop")
         try demand(try await shop.add(0) == 0, "the erased entity has its state")
+        let imports = [
+            try await hub.importEntity(StoryEntity.self, "shop", state: 7),
+            try await hub.importEntity(StoryEntity.self, "shop", state: 8),
+        ]
+        try demand(imports == [true, false], "two imports have returned \(imports)")
+        try demand(try await shop.add(0) == 7, "the imported entity has another state")
         for entity in [payer, shop] { try await hub.stop(entity.id.child) }
     }
 }
