@@ -95,7 +95,7 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             resources: [
-                "client.js", "react.js", "TypeScript/client.d.ts", "TypeScript/react.d.ts", "TypeScript/swift.d.ts",
+                "client.js", "react.js", "TypeScript/client.d.ts", "TypeScript/react.d.ts", "TypeScript/values.d.ts",
             ].map { .embedInCode($0) },
             swiftSettings: settings),
         .target(name: "Harness", swiftSettings: settings),

@@ -1,5 +1,5 @@
 // Written by the command typescript of a ProcessHub program. Do not edit.
-import type * as Swift from "./swift.js";
+import type * as Swift from "./values.js";
 
 /** What the gateway exposes, by name. */
 export interface HubAPI {

@@ -14,7 +14,7 @@ enum JSONDirection: CaseIterable {
 
 /// Writes the TypeScript type of a shape's JSON, in one direction.
 ///
-/// It names no global type, because a type of the program may hide it. `Swift` is the module `swift.d.ts`.
+/// It names no global type, because a type of the program may hide it. `Swift` is the module `values.d.ts`.
 struct JSONNotation {
     static let unknown = "unknown"
 

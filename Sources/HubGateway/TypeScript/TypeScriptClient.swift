@@ -55,7 +55,7 @@ struct TypeScriptClient: ClientGenerator {
         let names = Self.exports.joined(separator: ", ")
         let declarations = [
             "client.d.ts": text(PackageResources.client_d_ts), "react.d.ts": text(PackageResources.react_d_ts),
-            "swift.d.ts": text(PackageResources.swift_d_ts), "api.d.ts": Self.api(of: calls, types),
+            "values.d.ts": text(PackageResources.values_d_ts), "api.d.ts": Self.api(of: calls, types),
             "index.d.ts": "export { \(names) } from \"./client.js\";\nexport * from \"./api.js\";\n",
         ]
         var files = declarations.mapValues { "// \(Self.notice)\n\($0)" }
@@ -92,7 +92,7 @@ struct TypeScriptClient: ClientGenerator {
     }
 
     private static func api(of calls: [SchemaDeclaration], _ types: TypeScriptTypes) -> String {
-        var lines = ["import type * as Swift from \"./swift.js\";", "", "/** What the gateway exposes, by name. */"]
+        var lines = ["import type * as Swift from \"./values.js\";", "", "/** What the gateway exposes, by name. */"]
         lines.append("export interface HubAPI {")
         for section in Section.all {
             lines.append("    \(section.name): {")

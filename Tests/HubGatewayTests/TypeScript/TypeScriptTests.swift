@@ -167,7 +167,7 @@ struct TypeScriptTests {
             ExposedCall($0.sort, String($0.name.dropFirst(4)), at: "hub", [:], generator: TypeScriptClient())
         }
         let files = try TypeScriptClient().client(at: "hub", among: calls, in: schema).files
-        for name in ["api.d.ts", "client.d.ts", "index.d.ts", "swift.d.ts"] {
+        for name in ["api.d.ts", "client.d.ts", "index.d.ts", "values.d.ts"] {
             let file = starter.appending(path: "types/\(name)")
             let bytes = Data(try #require(files[name]).utf8)
             if ProcessInfo.processInfo.environment["PHUB_ACCEPT_SCHEMA"] == "1" { try bytes.write(to: file) }
