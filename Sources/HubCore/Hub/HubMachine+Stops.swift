@@ -159,6 +159,12 @@ extension HubMachine {
         hub.stops.ask(child, for: asker, starter: hub.registry.starter(of: slot), at: hub.now)
         // Code of an instance that is ending already may be waiting for this operation.
         if isNew, hosting.children[slot]?.phase == .ending { hosting.endForStop(slot, &hub) }
+        // An offer that is under way lacks the stop, so its target would run the child.
+        if isNew, let index = hosting.children.index(of: slot), let hosted = hosting.children[index],
+            hosted.phase == .waiting, hosted.leaving?.stage == .offered
+        {
+            hosting.abandonMove(of: index, hosted, &hub)
+        }
         reconcile(slot)
     }
 

@@ -60,7 +60,7 @@ struct ActivitySchedulerTests {
         claim(&scheduler, as: 2)
         try commit(&scheduler)
         #expect(scheduler.workDigest == first)
-        try scheduler.send(SavedCall("add", [0]), to: Receiver("other", of: "h"), start: nil)
+        try scheduler.send(SavedCall("add", [0]), to: Receiver("other", of: "h", kind: "k"), start: nil)
         #expect(scheduler.workDigest != first && scheduler.workDigest != nil)
 
         var state = HandedState(bytes: [0], mailbox: MailboxCopy(epoch: .none, version: 1, since: .none))
