@@ -68,7 +68,7 @@ extension Hub {
         }
     }
 
-    /// Those of `ids` that the store has as entities, readable or not. It wakes none.
+    /// Those of `ids` that a shared store has as entities, readable or not. It wakes none.
     func stored<E>(among ids: [ChildID], _ reader: EntityReader<E>) async throws -> Set<ChildID> {
         guard let storage = runtime.storage else { return [] }
         var found: Set<ChildID> = []

@@ -34,9 +34,10 @@ extension Hub {
             let record = record(name, version: 1, try runtime.calls.codec.encode(page))
             _ = try await usingStore { try await storage.reader.inTime { try await storage.store.write([record]) } }
         }
-        try await eraseEach(page.keys.map { ChildID(entity: $0, of: kind) })
+        let query = try QueryMachine<Bool>(terms, of: reader.table.set)
+        let count = try await eraseEach(page.keys, reader) { query.accepts($0) }
         try await deleteRecord(name)
-        return BulkPage(count: page.keys.count, next: found.next)
+        return BulkPage(count: count, next: found.next)
     }
 
     /// Finishes the erasure of the entities that interrupted runs have stopped, and returns how many it has checked.
@@ -47,8 +48,7 @@ extension Hub {
     func finishErasures<E: Entity>(of type: E.Type) async throws -> Int {
         guard let storage = runtime.storage else { return 0 }
         let reader = try EntityReader(type, in: runtime)
-        let kind = reader.table.set.kind
-        let prefix = Self.prefix(ofPagesOf: kind)
+        let prefix = Self.prefix(ofPagesOf: reader.table.set.kind)
         var last = ChildID(prefix)
         var count = 0
         while let record = try await usingStore({ try await storage.page(of: recordsHub, after: last, limit: 1) })?
@@ -58,21 +58,29 @@ extension Hub {
             last = record.key.child
             guard !record.value.isEmpty else { continue }
             let page = try runtime.calls.codec.decode(ErasedPage.self, from: record.value)
-            let ids = page.keys.map { ChildID(entity: $0, of: kind) }
             // An entity that exists was never stopped, or is a new one. Only a query may choose it again.
-            let existing = try await stored(among: ids, reader)
-            try await eraseEach(ids.filter { !existing.contains($0) })
-            count += ids.count - existing.count
+            let erased = try await eraseEach(page.keys, reader) { _ in false }
+            count += erased
             // Keep the record while its own run may still be on the way to those.
             let age = Duration.milliseconds(
                 Int64(clamping: Clock.wallMilliseconds()) - Int64(clamping: page.recordedAt))
-            if existing.isEmpty || age > BulkLimits.abandonedPage { try await deleteRecord(last) }
+            if erased == page.keys.count || age > BulkLimits.abandonedPage { try await deleteRecord(last) }
         }
         return count
     }
 
-    private func eraseEach(_ ids: [ChildID]) async throws {
-        _ = try await count(ids, atOnce: BulkLimits.concurrency.erasures) { id in
+    /// Erases each entity that is gone already, or whose fields still match just then, and returns their number.
+    private func eraseEach<E>(
+        _ keys: [String], _ reader: EntityReader<E>, ifMatching matches: @escaping @Sendable ([FieldValue]) -> Bool
+    ) async throws -> Int {
+        try await count(keys, atOnce: BulkLimits.concurrency.erasures) { key in
+            let id = ChildID(entity: key, of: reader.table.set.kind)
+            do {
+                let values = try await self.patiently { try await reader.savedContents(of: id)?.values }
+                if let values, !matches(values) { return false }
+            } catch let error as HubError where error.code == .undecodableResult {
+                return false
+            }
             try await self.patiently { try await self.erase(id) }
             return true
         }

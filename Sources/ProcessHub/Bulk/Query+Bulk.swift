@@ -8,7 +8,7 @@ extension Query {
         (runtime.calls.home as? Node).map { Hub(runtime, on: $0) } ?? .ended(runtime.id, on: runtime.calls.name)
     }
 
-    /// Writes all matches to a file, whatever the limit, and wakes none. See <doc:ImportingAndExporting>.
+    /// Writes all matches to a file, whatever the limit and the order, and wakes none. See <doc:ImportingAndExporting>.
     ///
     /// Each line is JSON with a `key` and a `state`, which includes its ``Entity/secretProperties``. Calls go on meanwhile,
     /// so the lines are not from one instant.
@@ -22,7 +22,7 @@ extension Query {
     @discardableResult
     public func export(to path: String, progress: (Int) -> Void = { _ in }) async throws -> Int {
         let hub = hub
-        var terms = try run(limit: 1).terms
+        var terms = try unsorted.run(limit: 1).terms
         return try await Bulk.export(to: path, progress: progress) { cursor, limit in
             terms.cursor = cursor
             terms.limit = limit
@@ -32,8 +32,9 @@ extension Query {
 
     /// Erases all matches, whatever the limit, as ``Hub/erase(_:_:deadline:)`` does. See <doc:ErasingData>.
     ///
-    /// It passes over the matches once, so an entity that begins to match meanwhile may stay. Repeat it after an error or
-    /// a crash. It also finishes the entities that an interrupted erasure of this kind has left half erased.
+    /// It passes over the matches once, so an entity that begins to match meanwhile may stay. Each is checked again
+    /// just before its erasure, but a call can still come between the two. Repeat it after an error or a crash.
+    /// It also finishes the entities that an interrupted erasure of this kind has left half erased.
     ///
     /// - Parameters:
     ///   - wholeKind: must be `true` if the query has no condition.
@@ -43,7 +44,7 @@ extension Query {
     @discardableResult
     public func eraseAll(wholeKind: Bool = false, progress: (Int) -> Void = { _ in }) async throws -> Int {
         let hub = hub
-        var terms = try run(limit: 1).terms
+        var terms = try unsorted.run(limit: 1).terms
         guard wholeKind || !terms.conditions.isEmpty else {
             let why = "a query of \(E.kind) has no condition: add one, or write eraseAll(wholeKind: true)"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)

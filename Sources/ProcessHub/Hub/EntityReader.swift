@@ -41,11 +41,21 @@ struct EntityReader<E: Entity>: Sendable {
     /// - Returns: `nil` if queries omit the entity: it has never changed, has asked to stop, or is not of this kind.
     /// - Throws: ``HubError`` that names the entity, if its state cannot be read.
     func contents(of id: ChildID, in records: [StoredState]) async throws(HubError) -> Contents? {
+        let copies = StoredCopies(records)
+        return try await contents(of: id, newest: copies.winner, isDamaged: copies.isUnreadable)
+    }
+
+    /// Like ``contents(of:in:)``, but looks the entity up, in the stores of all members if they have one each.
+    func savedContents(of id: ChildID) async throws(HubError) -> Contents? {
+        let copy = try await runtime.storedCopy(of: id)
+        return try await contents(of: id, newest: copy, isDamaged: false)
+    }
+
+    private func contents(of id: ChildID, newest: FoundCopy?, isDamaged: Bool) async throws(HubError) -> Contents? {
         do {
-            let copies = StoredCopies(records)
-            if copies.isUnreadable { throw HubStorage.Fault(description: "it is damaged, or of a later release") }
-            // Of the stored records, take the newest. Skip it if it has never changed or belongs to another kind.
-            guard let copy = copies.winner, copy.hasState, !copy.state.isBlank,
+            if isDamaged { throw HubStorage.Fault(description: "it is damaged, or of a later release") }
+            // Skip a state that has never changed or belongs to another kind.
+            guard let copy = newest, copy.hasState, !copy.state.isBlank,
                 (copy.child ?? runtime.child(id))?.kind ?? plan.kind == plan.kind
             else { return nil }
             // A migration or a computed field that traps would otherwise end every node that fills in fields.
