@@ -221,6 +221,31 @@ struct BulkTests {
         }
     }
 
+    /// When one ends, the case "z" is reopened.
+    distributed actor Case: Entity {
+        struct State: Codable { var status = "" }
+        static var fields: [Field<State>] { [Field("status", \.status)] }
+        var state = State()
+
+        distributed func mark(_ status: String) { state.status = status }
+        func terminate(_ reason: TerminationReason) async {
+            if key != "z" { try? await context.hub[Case.self, "z"].mark("open") }
+        }
+    }
+
+    @Test("an entity that stops matching while its page is erased stays", arguments: [TestStore.shared, .perNode])
+    func changedMeanwhile(store: TestStore) async throws {
+        try await withTestCluster(nodes: 3, store: store) {
+            $0.processes = [Case.self]
+        } body: { cluster throws in
+            let hub = cluster.hub
+            // "z" comes last, and sixteen are erased at a time.
+            for key in (0..<16).map(String.init) + ["z"] { try await hub[Case.self, key].mark("closed") }
+            #expect(try await hub.query(Case.self).where(\.status == "closed").eraseAll() == 16)
+            #expect(try await hub.query(Case.self).keys().items == ["z"])
+        }
+    }
+
     @Test("a whole kind is erased only on request", arguments: [TestStore.shared, .perNode, .none])
     func wholeKind(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store) {
