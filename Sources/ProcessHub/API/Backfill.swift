@@ -122,3 +122,11 @@ extension BackfillWork {
 
     func callEntity(_ key: String, in hub: Hub) async throws { try await call(hub[Target.self, key]) }
 }
+
+extension HubConfiguration {
+    /// The methods to call once on stored entities. Each begins when all nodes that run processes declare it.
+    public var backfills: [Backfill] {
+        get { declaredBackfills.compactMap { $0.backfill as? Backfill } }
+        set { declaredBackfills = newValue.map { ($0.name, $0) } }
+    }
+}

@@ -10,8 +10,8 @@ public struct HubConfiguration: Sendable {
     public var activities: [any Activity.Type] = []
     /// The work that runs at set times. All nodes that run processes need the same.
     public var jobs: [Job] = []
-    /// The methods to call once on stored entities. Each begins when all nodes that run processes declare it.
-    public var backfills: [Backfill] = []
+    /// Stores ``backfills``, whose type belongs to a higher layer.
+    var declaredBackfills: [(name: String, backfill: any Sendable)] = []
     /// The kinds in the store that this program does not run on purpose: they are retired, or another program runs
     /// them. The hub does not warn of their entities, and the check of a release passes over them.
     public var ignoredKinds: Set<ProcessKind> = []

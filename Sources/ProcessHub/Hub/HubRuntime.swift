@@ -116,7 +116,7 @@ final class HubRuntime: NodeComponent {
         self.kinds = kinds
         ignoredKinds = configuration.ignoredKinds
         jobNames = configuration.jobs.map(\.name)
-        backfillNames = configuration.backfills.map(\.name)
+        backfillNames = configuration.declaredBackfills.map(\.name)
         self.instances = instances
         self.logger = logger
         self.handler = handler

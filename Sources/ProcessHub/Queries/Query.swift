@@ -2,13 +2,6 @@
 
 internal import HubCore
 
-extension Hub {
-    /// A query for the entities of a kind, awake or asleep. It wakes none.
-    ///
-    /// See <doc:Queries>.
-    public func query<E: Entity>(_ type: E.Type) -> Query<E> { Query(runtime: runtime) }
-}
-
 /// Finds entities by their ``Entity/fields``. It sees every synchronous call that was acknowledged before it began.
 ///
 /// The functions that run it throw ``HubError``:
@@ -28,7 +21,7 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     private(set) var allowsGaps = false
     private(set) var deadline = Limits.queryDeadline
 
-    fileprivate init(runtime: HubRuntime) { self.runtime = runtime }
+    init(runtime: HubRuntime) { self.runtime = runtime }
 
     private func with(_ change: (inout Query) -> Void) -> Query {
         var query = self

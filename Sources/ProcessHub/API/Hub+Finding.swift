@@ -3,7 +3,14 @@
 package import HubCore
 internal import Synchronization
 
-// Queries for operators, who know the names of a kind and its fields, and no types.
+// Where queries begin: for programs, and for operators, who know the names of a kind and its fields, and no types.
+
+extension Hub {
+    /// A query for the entities of a kind, awake or asleep. It wakes none.
+    ///
+    /// See <doc:Queries>.
+    public func query<E: Entity>(_ type: E.Type) -> Query<E> { Query(runtime: runtime) }
+}
 
 /// An entity that an operator has found.
 package struct ListedEntity: Sendable {
