@@ -22,7 +22,7 @@ struct ErasureMachineTests {
         return nil
     }
 
-    @Test("it goes on while an old answer returns, as from an outbox drainer of release 1.2, but not for new answers")
+    @Test("it goes on while an old answer returns, but not for new answers")
     func answers() {
         func key(_ name: String) -> SystemStateChange { .key(name, SavedAnswer(.gone, to: 1, expires: 1)) }
         #expect(stops(drainers: ["old", "new", "newer"].map(key)) == 2)

@@ -24,9 +24,6 @@ extension Registry {
         var summary = Summary(
             round: round, horizon: horizon, isReady: isReady, relaysChanges: settings.relaysChanges, digest: digest,
             slices: sliceSummaries)
-        // A node of release 1.2 treats a peer that lacks these two flags as release 1.0.
-        summary.answersSearches = true
-        summary.takesSpeculativeStarts = true
         summary.hasHashRange = settings.hasHashRange
         return summary
     }

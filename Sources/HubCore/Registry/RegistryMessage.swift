@@ -171,10 +171,6 @@ package struct Summary: Equatable, Sendable {
     package var isReady: Bool
     /// Whether the sender gossips: it sends changes to a few members and relays those it receives.
     package var relaysChanges: Bool
-    /// Whether the sender's release knows ``HubMessage/sought(_:_:)``.
-    package var answersSearches = false
-    /// Whether the sender's release knows ``OperationRequest/isSpeculative``.
-    package var takesSpeculativeStarts = false
     /// Whether the sender may run unregistered children.
     package var hasHashRange = false
     /// The digest of all desired entries.

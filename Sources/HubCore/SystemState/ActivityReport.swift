@@ -52,8 +52,7 @@ package struct ActivityReport: Hashable, Codable, Sendable {
         case thrown([UInt8], String)
         case failed(String)
         case notBegun
-        /// A failure that names the time of the next attempt. Release 1.2.0 would try too early, so it is meant to fail at
-        /// decoding this. The report is then repeated, and the attempt stays under way until its deadline.
+        /// A failure that names the time of the next attempt.
         case postponed(String, until: WallTime)
 
         /// Why the attempt has failed, if it has.
@@ -88,11 +87,10 @@ package struct ActivityReport: Hashable, Codable, Sendable {
     package let key: String
     package let attempt: Stamp
     package let end: End
-    /// Whether a shutdown caused the failure. This is no case of ``End``, which release 1.2.0 could not decode.
+    /// Whether a shutdown caused the failure.
     package fileprivate(set) var isInterrupted: Bool?
 
-    /// The report to send on a retry. A postponement whose time has come becomes a plain failure, which every release
-    /// reads.
+    /// The report to send on a retry. A postponement whose time has come becomes a plain failure.
     package func repeated(at wall: WallTime) -> ActivityReport {
         guard case .postponed(let why, let time) = end, time <= wall else { return self }
         return ActivityReport(key: key, attempt: attempt, end: .failed(why))

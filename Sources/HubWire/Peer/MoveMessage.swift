@@ -60,7 +60,7 @@ extension MoveMessage {
 
     /// The extension field for `makesFirst` and `isMade`: the target creates the new instance in advance.
     private static let hiddenField: UInt64 = 16
-    /// The extension field for `ownsState`. It is not 17, because nodes of 1.2 and 1.3 send that with an acceptance.
+    /// The extension field for `ownsState`. It is not 17, because nodes of 1.3 send that with an acceptance.
     private static let ownsStateField: UInt64 = 18
 }
 

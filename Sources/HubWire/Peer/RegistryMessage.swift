@@ -196,7 +196,8 @@ extension Summary {
         try writer.fields { writer throws(WireFault) in
             writer.varint(round)
             writer.stamp(horizon)
-            let flags = [isReady, relaysChanges, answersSearches, takesSpeculativeStarts, hasHashRange]
+            // Two bits are retired. Every release sets them, so they can get no new meaning.
+            let flags = [isReady, relaysChanges, true, true, hasHashRange]
             // The first flag becomes the lowest bit.
             writer.u8(flags.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
             writer.u64(digest)
@@ -222,8 +223,6 @@ extension Summary {
         self.init(
             round: round, horizon: horizon, isReady: flags & 1 != 0, relaysChanges: flags & 2 != 0, digest: digest,
             slices: slices)
-        answersSearches = flags & 4 != 0
-        takesSpeculativeStarts = flags & 8 != 0
         hasHashRange = flags & 16 != 0
     }
 }

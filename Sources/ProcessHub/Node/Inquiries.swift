@@ -10,8 +10,7 @@ internal import Synchronization
 enum Inquiry: Codable, Sendable {
     /// A ``NodeReport`` of the member's load and failures.
     case report
-    /// An array of ``NodeSample``, the measurements behind the graphs: the newest that fit into a frame. Nodes up to
-    /// release 1.2 ignore `until`.
+    /// An array of ``NodeSample``, the measurements behind the graphs: the newest that fit into a frame.
     case samples(after: Int64, until: Int64?)
     /// A ``ProcessPast``: the last failure of one process and, if `hasEvents`, its recent events.
     case past(ProcessID, hasEvents: Bool)

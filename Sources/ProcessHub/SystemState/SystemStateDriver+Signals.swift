@@ -69,10 +69,10 @@ extension SystemStateDriver {
         Task.detached { self.sendSignals() }
     }
 
-    /// Sends a signal to one node. It is dropped if the node is not connected, lacks signals, or has too much queued.
+    /// Sends a signal to one node. It is dropped if the node is not connected, or has too much queued.
     private func send(_ dispatch: SignalMachine.Dispatch, to node: NodeName) {
         if node != calls.name {
-            guard let connection = calls.switchboard?.connection(to: node), connection.features.contains(.signals),
+            guard let connection = calls.switchboard?.connection(to: node),
                 dispatch.mayFollow(queuedBytes: connection.queuedBytes)
             else { return }
         }

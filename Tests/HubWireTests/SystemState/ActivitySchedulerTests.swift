@@ -94,23 +94,17 @@ struct ActivitySchedulerTests {
         #expect(try OutboxHandoff.changes(in: changes.flatMap(OutboxHandoff.bytes(of:))) == changes)
     }
 
-    @Test("release 1.2.0 reads an interruption as a failure, in a report and in a system state")
-    func earlierRelease() throws {
-        struct Report: Codable { var key: String, attempt: Stamp, end: ActivityReport.End }
+    @Test("an interruption is stored as a last flag and a last field")
+    func interruptionBytes() throws {
         var scheduler = try scheduler()
-        let attempt = try #require(try exhaust(&scheduler).first)
-        let old = try ValueDecoder().decode(Report.self, from: ValueEncoder().encode(attempt.interruption))
-        let new = try ValueDecoder().decode(ActivityReport.self, from: ValueEncoder().encode(old))
-        #expect(new == attempt.report(.failed("its node shut down")))
-
-        // It ignores the last flag, and what follows the fields that it knows.
+        _ = try exhaust(&scheduler)
         var send = try #require(scheduler.state.allSends.first)
         let fields = Array(OutboxHandoff.bytes(of: .send(send)).dropFirst(2))
         send.failures.interrupted = 0
         #expect(fields == Array(OutboxHandoff.bytes(of: .send(send)).dropFirst(2)) + [128, 1])
     }
 
-    @Test("a late postponement lengthens the pause, and release 1.2.0 can read none before its time")
+    @Test("a late postponement lengthens the pause, and a repeat after its time is a plain failure")
     func postponement() throws {
         var scheduler = try scheduler(attempts: 2)
         claim(&scheduler, as: 2)
