@@ -13,8 +13,13 @@ struct KeptStores {
     typealias Check = (Hub, Logbook) async throws -> Void
 
     private let kept: URL
+    private let configure: @Sendable (inout HubConfiguration) -> Void
 
-    init(_ folder: String) { kept = URL(filePath: #filePath).deletingLastPathComponent().appending(path: folder) }
+    /// - Parameter configure: adds what only this format needs.
+    init(_ folder: String, configure: @escaping @Sendable (inout HubConfiguration) -> Void = { _ in }) {
+        kept = URL(filePath: #filePath).deletingLastPathComponent().appending(path: folder)
+        self.configure = configure
+    }
 
     func directory(_ check: Check) async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "kept-\(UUID().uuidString)")
@@ -57,6 +62,7 @@ struct KeptStores {
                 $0.activities = [Errand.Fetch.self]
                 $0.dependencies[Chronicle.Arrival.self] = .init { arrivals.add($0) }
                 store(&$0)
+                configure(&$0)
             }
         } body: { hubs in
             try await check(hubs[0], arrivals)
