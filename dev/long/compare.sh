@@ -56,7 +56,7 @@ for round in $(seq "$rounds"); do
     for side in $((1 - round % 2)) $((round % 2)); do
         echo "round $round of $rounds: ${versions[side]}" >&2
         table=$tables/$round-$side
-        # A missed goal also ends with an error, but after the table.
+        # The programs of 1.4 and earlier exit with 1 for a missed goal, so only the table shows success.
         "$root/Benchmarks/databases.sh" "${programs[side]}" "${options[@]}" > "$table" 2>&1 || true
         grep -q '^| case ' "$table" || fail "${versions[side]} printed no table: $(cat "$table")"
         inputs+=("round=$round" "side=$side" "$table")

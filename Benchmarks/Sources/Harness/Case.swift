@@ -24,7 +24,7 @@ public struct Goal: Sendable {
     public enum Limit: Sendable {
         case atMost(Double)
         case atLeast(Double)
-        /// Reported but not enforced.
+        /// No target: the figure is only shown.
         case reported
     }
 

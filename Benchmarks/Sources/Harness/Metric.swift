@@ -17,6 +17,9 @@ public enum Metric: String, CaseIterable, Sendable {
     /// Bytes per item.
     case bytes
 
+    /// Whether more is better.
+    var isRate: Bool { self == .rate || self == .core }
+
     /// Whether `left` is preferred as a case's headline metric.
     static func tellsMore(_ left: Metric, _ right: Metric) -> Bool {
         let order: [Metric] = [.p50, .rate, .bytes, .cpu, .p99, .peer, .core]

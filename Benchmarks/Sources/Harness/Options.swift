@@ -15,6 +15,8 @@ public struct Options: Sendable {
     public var sleepers: Int?
     /// An absolute path.
     public var certificates = Self.absolute("../Tests/HubTransportTests/Certificates")
+    /// The path of the README, which `run.sh` passes. Without it, no figure is a regression.
+    public var records: String?
 
     public static let usage = """
         usage: Benchmarks/run.sh [--rounds 5] [--seconds 0.5] [--only TEXT] [--sleepers COUNT] [--certificates DIRECTORY]
@@ -33,11 +35,21 @@ public struct Options: Sendable {
             case "--redis": redis = try Self.number(value, Int.init, above: 0)
             case "--postgres": postgres = try Self.number(value, Int.init, above: 0)
             case "--sleepers": sleepers = try Self.number(value, Int.init, above: 0)
+            case "--records": records = value
             case "--only": only = value
             case "--certificates": certificates = Self.absolute(value)
             default: throw UsageError(argument: name)
             }
         }
+    }
+
+    /// Whether the run has exactly the cases that the README records.
+    var selectsRecordedCases: Bool {
+        #if Postgres
+            only == nil && sleepers == nil && redis != nil && postgres != nil
+        #else
+            false
+        #endif
     }
 
     /// Whether to prepare cases whose names contain any of these words.

@@ -4,13 +4,17 @@
 public struct Table {
     private let results: Results
     private let goals: [Goal]
+    private let records: Records?
 
-    public init(_ results: Results, goals: [Goal]) {
+    public init(_ results: Results, goals: [Goal], records: Records?) {
         self.results = results
         self.goals = goals
+        self.records = records
     }
 
-    private static let header = ["case", "figure", "median", "min", "max", "to baseline", "goal", "", "also (medians)"]
+    private static let header = [
+        "case", "figure", "median", "min", "max", "to baseline", "goal", "", "recorded", "", "also (medians)",
+    ]
 
     /// Markdown, its columns aligned.
     public var text: String {
@@ -23,9 +27,12 @@ public struct Table {
         return ([lines[0], rule] + lines.dropFirst()).joined(separator: "\n")
     }
 
-    /// The goals that were measured and not met.
-    public var missed: [Goal] {
-        goals.filter { goal in value(of: goal).map { !goal.isMet(by: $0) } ?? false }
+    /// One line for each figure that is worse than its record allows.
+    public var regressions: [String] {
+        (records?.values ?? [:]).compactMap { key, record in
+            guard let value = value(of: key), isRegression(key) else { return nil }
+            return "the \(key) is \(Self.text(value, of: key)), and its record \(Self.text(record, of: key))"
+        }.sorted()
     }
 
     private func rows(of name: String) -> [[String]] {
@@ -45,21 +52,42 @@ public struct Table {
         let figures = results.figures(name, metric)
         guard let least = figures.min(), let most = figures.max() else { return [] }
         let plain = [name, metric.rawValue] + [median(figures), least, most].map(metric.text)
-        return mine.isEmpty ? [plain + ["", "", "", also]] : mine.map { plain + verdict(of: $0) + [also] }
+        guard mine.isEmpty else { return mine.map { plain + verdict(of: $0) + record(of: $0.key) + [also] } }
+        return [plain + ["", "", ""] + record(of: Records.Key(caseName: name, metric: metric, baseline: nil)) + [also]]
     }
 
     private func verdict(of goal: Goal) -> [String] {
-        guard let value = value(of: goal) else { return ["", goal.text, "not measured"] }
-        let ratio = goal.baseline == nil ? "" : decimal(value, value < 0.1 ? 3 : 2) + " ×"
-        return [ratio, goal.text, goal.isMet(by: value) ? "pass" : "FAIL"]
+        guard let value = value(of: goal.key) else { return ["", goal.text, "not measured"] }
+        let ratio = goal.baseline == nil ? "" : Self.text(value, of: goal.key)
+        if case .reported = goal.limit { return [ratio, goal.text, ""] }
+        return [ratio, goal.text, goal.isMet(by: value) ? "met" : "missed"]
     }
 
-    private func value(of goal: Goal) -> Double? {
-        if let baseline = goal.baseline {
-            return results.ratio(goal.caseName, to: baseline, goal.metric, minus: goal.allowance)
+    private func record(of key: Records.Key) -> [String] {
+        guard let records, key.baseline != nil || key.metric == .bytes else { return ["", ""] }
+        guard let record = records.values[key] else { return ["none", ""] }
+        return [Self.text(record, of: key), isRegression(key) ? "REGRESSION" : ""]
+    }
+
+    private func isRegression(_ key: Records.Key) -> Bool {
+        guard let value = value(of: key), let record = records?.values[key] else { return false }
+        // Some sizes vary severalfold within their goal: a journal until it is written anew, and a few pages of memory.
+        if key.baseline == nil, goal(of: key)?.isMet(by: value) == true { return false }
+        return key.metric.isRate ? value < record / Records.tolerance : value > record * Records.tolerance
+    }
+
+    private func goal(of key: Records.Key) -> Goal? { goals.first { $0.key == key } }
+
+    private func value(of key: Records.Key) -> Double? {
+        if let baseline = key.baseline {
+            return goal(of: key).flatMap { results.ratio(key.caseName, to: baseline, key.metric, minus: $0.allowance) }
         }
-        let figures = results.figures(goal.caseName, goal.metric)
+        let figures = results.figures(key.caseName, key.metric)
         return figures.isEmpty ? nil : median(figures)
+    }
+
+    private static func text(_ value: Double, of key: Records.Key) -> String {
+        key.baseline == nil ? key.metric.text(value) : decimal(value, value < 0.1 ? 3 : 2) + " ×"
     }
 
     private static func padded(_ text: String, to width: Int) -> String {

@@ -53,8 +53,13 @@ struct Main {
     }
 
     private static func conclude(_ cases: [Case], _ goals: [Goal], _ options: Options) async throws {
-        let missed = try await Runner(cases, goals: goals, options: options).run()
-        exit(missed.isEmpty ? 0 : 1)
+        do {
+            let hasRegressed = try await Runner(cases, goals: goals, options: options).run()
+            exit(hasRegressed ? 1 : 0)
+        } catch let error as RecordError {
+            print("Correct the tables of results:\n\(error)")
+            exit(2)
+        }
     }
 
     /// The other end of a connection: this program again, started by ``OtherProcess``.
