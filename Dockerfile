@@ -7,12 +7,14 @@
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends libpq-dev pkg-config
+# The compiler has a large heap, and runs faster with these settings.
+ENV GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4096
 WORKDIR /build
 COPY Package.* ./
 RUN swift package resolve
 COPY . .
 # The symbols stay, so that a crash report names functions.
-RUN swift build -c release --static-swift-stdlib --traits Postgres --product phub \
+RUN swift build -c release --static-swift-stdlib -debug-info-format none --traits Postgres --product phub \
     && install -D "$(swift build -c release --static-swift-stdlib --show-bin-path)/phub" /image/phub \
     && strip --strip-debug /image/phub \
     && install /usr/libexec/swift/linux/swift-backtrace-static /image/

@@ -11,20 +11,21 @@ RUN mkdir /outline && cp -R Package.* Vendor /outline/ \
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends libcurl4-openssl-dev libpq-dev pkg-config
-# With random hashes, SwiftPM's flags vary from one build to the next, and it compiles packages again.
-ENV WITH_POSTGRES=1 SWIFT_DETERMINISTIC_HASHING=1
+# With random hashes, SwiftPM's flags vary from one build to the next, and it compiles packages again. The compiler has
+# a large heap, and runs faster with the settings for malloc.
+ENV WITH_POSTGRES=1 SWIFT_DETERMINISTIC_HASHING=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4096
 WORKDIR /build
 
 # The library and the other packages. This slow layer is reused until the outline changes.
 # SwiftPM compares the times of files to the nanosecond. A layer may round them, so they travel in an archive.
 COPY --from=outline /outline/ ./
-RUN swift build -c release --static-swift-stdlib --target App \
-    && swift build -c release --static-swift-stdlib --product phub \
+RUN swift build -c release --static-swift-stdlib -debug-info-format none --target App \
+    && swift build -c release --static-swift-stdlib -debug-info-format none --product phub \
     && tar --format=posix -cf /packages.tar .build Package.* Vendor && rm -rf .build Sources Tests
 
 # Your code. The symbols stay, so that a crash report names functions.
 COPY . .
-RUN tar -xf /packages.tar && swift build -c release --static-swift-stdlib --product starter \
+RUN tar -xf /packages.tar && swift build -c release --static-swift-stdlib -debug-info-format none --product starter \
     && mkdir /image && install .build/release/starter .build/release/phub /image/ && strip --strip-debug /image/* \
     && install /usr/libexec/swift/linux/swift-backtrace-static /image/ && rm -rf .build
 
