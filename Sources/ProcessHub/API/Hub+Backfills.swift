@@ -134,17 +134,16 @@ extension Hub {
         if let error = saved.systemState.allTimers.first.flatMap({ ScheduledTimer($0).lastError }) {
             return (progress, "it cannot go on: \(error)")
         }
+        let isPaused = state.hasMore && pending.count + progress.failed >= Limits.backfillFailures
         if let (key, error) = progress.errors.min(by: { $0.key < $1.key }) {
-            let isPaused = state.hasMore && progress.failed >= Limits.backfillFailures
             let pause = isPaused ? "it pauses until you retry or discard its dead letters: " : ""
             return (
                 progress, "\(pause)\(progress.failed) of its calls failed for good, such as that to \(key): \(error)"
             )
         }
-        let throwing = pending.first { $0.failures > 0 }
-        return (
-            progress, throwing.map { "the call to \($0.receiver.child) throws, and is repeated: \($0.lastError ?? "")" }
-        )
+        guard let call = pending.first(where: { $0.failures > 0 }) else { return (progress, nil) }
+        let pause = isPaused ? "it pauses until its calls succeed: " : ""
+        return (progress, "\(pause)the call to \(call.receiver.child) throws, and is repeated: \(call.lastError ?? "")")
     }
 }
 

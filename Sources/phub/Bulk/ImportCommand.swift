@@ -13,7 +13,8 @@ struct ImportCommand: AsyncParsableCommand {
             For example: phub import Ticket tickets.jsonl
 
             JSON lines are as `phub export` writes them. CSV has a header with the column "key" and the names of \
-            properties. A property that the file lacks keeps its initial value.
+            properties. A property that the file lacks keeps its initial value, but an optional that a JSON line \
+            lacks becomes nil.
 
             The command stops at a bad line, so try --dry-run first. Repeat it to go on after an error or an \
             interruption.
