@@ -24,6 +24,8 @@ package final class TestHooks: Sendable {
     private let isCrashed = Atomic(false)
     /// Why the last start or handover of each process failed on this node, until ``takeFaults(of:)`` removes the entry.
     private let faults = Mutex<[ProcessID: String]>([:])
+    /// The instances whose start has met a later epoch. The hub repeats such a start at once, so its failure is no fault.
+    private let outdated = Mutex<Set<InstanceID>>([])
 
     package init(
         clock: ManualClock, filter: any LinkFilter, interceptors: [any CallInterceptor],
@@ -47,7 +49,9 @@ package final class TestHooks: Sendable {
     func note(_ report: InstanceReport, in hub: HubID) {
         switch report {
         case .notSealed(let instance, let fault) where fault != .busy: note(fault.text, of: instance.child, in: hub)
-        case .failed(let instance, .initializerThrew(let why)): note(why, of: instance.child, in: hub)
+        case .outdated(let instance, _): outdated.withLock { _ = $0.insert(instance) }
+        case .failed(let instance, .initializerThrew(let why)):
+            if outdated.withLock({ $0.remove(instance) }) == nil { note(why, of: instance.child, in: hub) }
         default: break
         }
     }
