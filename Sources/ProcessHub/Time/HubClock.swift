@@ -11,10 +11,10 @@ public struct HubClock: _Concurrency.Clock, Sendable {
     /// A point in time.
     public struct Instant: InstantProtocol, Codable, Sendable {
         /// The time since the start of 1970 in UTC.
-        public var since1970: Duration
+        public var since1970: Swift.Duration
 
         /// Creates an instant from the time since the start of 1970 in UTC.
-        public init(since1970: Duration) { self.since1970 = since1970 }
+        public init(since1970: Swift.Duration) { self.since1970 = since1970 }
 
         /// Creates the instant of a date, to the microsecond. A date that is not a number counts as 1970.
         public init(_ date: Date) {
