@@ -3,7 +3,7 @@
 internal import HubCore
 
 /// Calls one method on every match of a query, once. List it in ``HubConfiguration/backfills``, or pass it to
-/// ``Hub/run(_:progress:)``.
+/// ``Hub/run(_:isolation:progress:)``.
 ///
 /// See <doc:Backfills>.
 public struct Backfill: Sendable {
@@ -81,7 +81,7 @@ public struct BackfillProgress: Sendable, CustomStringConvertible {
     }
 }
 
-/// The error of ``Hub/run(_:progress:)`` if it has called all matches, and some calls have failed.
+/// The error of ``Hub/run(_:isolation:progress:)`` if it has called all matches, and some calls have failed.
 public struct BackfillFailure: Error, CustomStringConvertible {
     /// The counts, and the first errors.
     public let progress: BackfillProgress

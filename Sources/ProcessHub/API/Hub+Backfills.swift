@@ -13,13 +13,15 @@ extension Hub {
     ///
     /// - Parameters:
     ///   - backfill: the query and the call.
+    ///   - isolation: the actor on which `progress` runs: the caller's.
     ///   - progress: is told after each page of calls.
     /// - Throws: ``BackfillFailure`` at the end if any call has failed. ``HubError`` if the backfill is invalid or
     ///   declared, or its query fails.
     @discardableResult
-    public func run(_ backfill: Backfill, progress: (BackfillProgress) -> Void = { _ in }) async throws
-        -> BackfillProgress
-    {
+    public func run(
+        _ backfill: Backfill, isolation: isolated (any Actor)? = #isolation,
+        progress: (BackfillProgress) -> Void = { _ in }
+    ) async throws -> BackfillProgress {
         try backfill.check(in: self) {
             runtime.backfillNames.contains(backfill.name) ? "it is declared, and so runs by itself" : nil
         }
