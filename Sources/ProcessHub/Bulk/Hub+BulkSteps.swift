@@ -122,8 +122,7 @@ extension Hub {
             do {
                 if let path = unknown.byEntity.withLock({ $0[id] }) {
                     throw StateJSON.fault(
-                        "this release lacks its property \(path): ask a node that has it, or list it in formerProperties"
-                    )
+                        "this release lacks its property \(path): ask a node of a release that has it")
                 }
                 lines +=
                     StateJSON.object(["key": .string(key), "state": try exactJSON(of: contents.state)]).text + "\n"

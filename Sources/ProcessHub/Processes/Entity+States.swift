@@ -164,7 +164,7 @@ extension Handover {
             cell?.kind.warn(
                 .unknownProperty, actorSystem.calls.logger,
                 "a stored state has the property \(Escaped(name)), which this release lacks; it is kept",
-                fix: "to drop or rename it, list it in formerProperties")
+                fix: "unless a newer release needs it, drop or rename it in formerProperties")
         }
         return grown
     }
