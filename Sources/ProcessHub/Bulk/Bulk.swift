@@ -10,7 +10,9 @@ package enum Bulk {
     /// Writes an export, and returns the number of its entities.
     ///
     /// - Parameter path: the file, which appears only when it is complete; `nil` for standard output.
-    package static func export(to path: String?, progress: (Int) -> Void, step: ExportStep) async throws -> Int {
+    package static func export(
+        to path: String?, isolation: isolated (any Actor)? = #isolation, progress: (Int) -> Void, step: ExportStep
+    ) async throws -> Int {
         let file = try path.map(BulkFile.init(replacing:)) ?? BulkFile(.standardOutput, name: "standard output")
         var count = 0
         var limit = BulkLimits.firstLines
@@ -44,8 +46,8 @@ package enum Bulk {
     ///
     /// - Parameter path: `nil` for standard input.
     package static func importFile(
-        _ path: String?, isDryRun: Bool, progress: (ImportProgress) -> Void,
-        step: (ImportBatch) async throws -> ImportAnswer
+        _ path: String?, isDryRun: Bool, isolation: isolated (any Actor)? = #isolation,
+        progress: (ImportProgress) -> Void, step: (ImportBatch) async throws -> ImportAnswer
     ) async throws -> ImportProgress {
         var file = ImportFile(try path.map(BulkFile.init(reading:)) ?? BulkFile(.standardInput, name: "standard input"))
         var done = ImportProgress()
@@ -72,9 +74,10 @@ package enum Bulk {
     }
 
     /// Erases page after page, and returns the number of erased entities.
-    package static func erase(progress: (Int) -> Void, step: (_ cursor: String?) async throws -> BulkPage)
-        async throws -> Int
-    {
+    package static func erase(
+        isolation: isolated (any Actor)? = #isolation, progress: (Int) -> Void,
+        step: (_ cursor: String?) async throws -> BulkPage
+    ) async throws -> Int {
         var count = 0
         var cursor: String?
         repeat {

@@ -15,12 +15,15 @@ extension Query {
     ///
     /// - Parameters:
     ///   - path: the file, which only its owner can read. It appears or is replaced only when it is complete.
+    ///   - isolation: the actor on which `progress` runs: the caller's.
     ///   - progress: is called after each page, with the number of entities so far.
     /// - Returns: the number of entities.
     /// - Throws: ``HubError``, as a query does, even with ``allowingGaps()``. ``HubError/Code/unencodableResult`` if a
     ///   state would not import again as it is, for example because this release lacks one of its properties.
     @discardableResult
-    public func export(to path: String, progress: (Int) -> Void = { _ in }) async throws -> Int {
+    public func export(
+        to path: String, isolation: isolated (any Actor)? = #isolation, progress: (Int) -> Void = { _ in }
+    ) async throws -> Int {
         let hub = hub
         var terms = try unsorted.run(limit: 1).terms
         return try await Bulk.export(to: path, progress: progress) { cursor, limit in
@@ -38,11 +41,14 @@ extension Query {
     ///
     /// - Parameters:
     ///   - wholeKind: must be `true` if the query has no condition.
+    ///   - isolation: the actor on which `progress` runs: the caller's.
     ///   - progress: is called after each page, with the number of entities so far.
     /// - Returns: the number of matches that were erased.
     /// - Throws: ``HubError``, as a query and an erasure do.
     @discardableResult
-    public func eraseAll(wholeKind: Bool = false, progress: (Int) -> Void = { _ in }) async throws -> Int {
+    public func eraseAll(
+        wholeKind: Bool = false, isolation: isolated (any Actor)? = #isolation, progress: (Int) -> Void = { _ in }
+    ) async throws -> Int {
         let hub = hub
         var terms = try unsorted.run(limit: 1).terms
         guard wholeKind || !terms.conditions.isEmpty else {

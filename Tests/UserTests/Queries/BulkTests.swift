@@ -73,6 +73,28 @@ struct BulkTests {
         }
     }
 
+    @Test("progress is told on the caller's actor")
+    func progress() async throws {
+        try await run { _, hub, file throws in
+            try await hub.importEntity(Item.self, "a", state: .init(shop: "a"))
+            #expect(try await countsOnMainActor(hub, path: file.path) == [1, 1, 1])
+        }
+    }
+
+    @MainActor
+    private func countsOnMainActor(_ hub: Hub, path: String) async throws -> [Int] {
+        var counts: [Int] = []
+        func note(_ count: Int) {
+            MainActor.preconditionIsolated()
+            counts.append(count)
+        }
+        let matches = hub.query(Item.self).where(\.shop == "a")
+        try await matches.export(to: path) { note($0) }
+        try await matches.eraseAll { note($0) }
+        try await hub.importEntities(Item.self, from: path) { note($0.created) }
+        return counts
+    }
+
     @Test("an export imports again as equal states, after an erasure that leaves the other entities")
     func roundTrip() async throws {
         try await run { _, hub, file throws in
