@@ -64,6 +64,8 @@ parts+=(Sources Tests public types)
 for part in "${parts[@]}"; do cp -R "$clone/Examples/starter/$part" .; done
 for file in $(grep -rl starter "${parts[@]}"); do edit "$file" "s/starter/$name/g"; done
 edit Package.swift "s|name: \"swift-process-hub\", path: \"../..\"|path: \"$library\"|"
+# In the clone, the starter must name the same traits as the library, or SwiftPM refuses its second build.
+edit Package.swift '/hummingbird"/s/\[\.defaults\]/["FullFoundation"]/'
 copy_library
 (umask 077 && printf 'DATABASE_PASSWORD=%s\nPHUB_SECRET=%s\n' "$(secret)" "$(secret)" > .env)
 

@@ -14,8 +14,8 @@ let package = Package(
     products: [.executable(name: "starter", targets: ["App"])],
     dependencies: [
         .package(name: "swift-process-hub", path: "../..", traits: [usesPostgres ? "Postgres" : .defaults]),
-        // SwiftPM passes several traits in a varying order, and then compiles the package again. So this has only one.
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: ["FullFoundation"]),
+        // SwiftPM passes several traits in a varying order, and then compiles the package again. So a project names one.
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: [.defaults]),
         .package(url: "https://github.com/vapor/jwt-kit", from: "5.7.1"),
         .package(url: "https://github.com/apple/swift-crypto", from: "4.1.0"),
     ],
