@@ -60,14 +60,17 @@ extension DecodingStore {
     /// Reads a type that is registered in the leaf table, or else calls the type's `init(from:)`.
     private func readListed<T: Decodable>(_ type: T.Type, at index: Int) throws -> T {
         let identity = ObjectIdentifier(type)
-        for leaf in table.leaves where leaf.type == identity {
-            if item(content(index)).kind == .array {
-                return try bytes(index, for: type).withUnsafeBytes { try read(type, leaf, $0, at: index) }
-            }
-            return try read(type, leaf, byteString(index, for: type), at: index)
-        }
+        for leaf in table.leaves where leaf.type == identity { return try read(type, leaf, at: index) }
         audit?.note(type, at: index)
         return try readScope(type, at: index)
+    }
+
+    /// Reads a registered type. It is a function of its own, so that its variables take no stack in nested values.
+    private func read<T>(_ type: T.Type, _ leaf: LeafTable.Leaf, at index: Int) throws -> T {
+        if item(content(index)).kind == .array {
+            return try bytes(index, for: type).withUnsafeBytes { try read(type, leaf, $0, at: index) }
+        }
+        return try read(type, leaf, byteString(index, for: type), at: index)
     }
 
     /// Lets a registered leaf build its value from `bytes`, in temporary memory.
