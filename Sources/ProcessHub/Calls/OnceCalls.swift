@@ -233,7 +233,7 @@ extension CallServer {
         mayInherit: Bool, needsDrainer: Bool
     ) {
         systemState.state.withLock { [wall] in
-            ($0.scheduler.mayInherit, $0.scheduler.needsDrainer(toJudge: once, at: wall))
+            ($0.writer.scheduler.mayInherit, $0.writer.scheduler.needsDrainer(toJudge: once, at: wall))
         }
     }
 
@@ -356,10 +356,6 @@ extension CallServer {
     func runTurn(
         in instance: Instance, of method: MethodPlan?, in task: TurnHandle, for time: Duration, _ body: () async -> Void
     ) async -> Bool {
-        if method != nil, case let now = Clock.elapsed() {
-            _ = await admissions.wait(
-                CallPriority(.background, since: now, until: .distantFuture), in: .background, at: now)
-        }
         guard let turn = await ownTurn(in: instance, of: method) else { return false }
         let end = Clock.elapsed().advanced(by: time)
         let scope = TurnScope(turn, inside: nil, limit: end, of: instance.info, method)

@@ -287,20 +287,30 @@ extension SystemStateDriver: SystemStateDelegate {
 // MARK: - Timers
 
 extension SystemStateDriver {
-    /// Starts a task that fires the timer. An overdue timer first waits for a permit.
+    /// Starts a task that fires the timer once it is admitted. An overdue timer first waits for a permit.
     private func fire(_ timer: SavedTimer, in instance: Instance, for systemState: SystemStateCell) {
         let kind = instance.kind.kind
         guard timer.isOverdue(at: wall), !kind.isSystem else {
-            return inTask { await self.fire(timer, in: instance, for: systemState, $0) }
+            return whenAdmitted { await self.fire(timer, in: instance, for: systemState, $0) }
         }
         // The timer may first wait for its turn as long as a call does, and then runs until its own deadline.
         let limit = calls.callDeadline + (timer.deadline ?? calls.callDeadline)
         overdue.add(of: kind, due: timer.next, limit: limit) { done in
-            self.inTask {
+            self.whenAdmitted {
                 await self.fire(timer, in: instance, for: systemState, $0)
                 done()
             }
         }
+    }
+
+    /// Starts a timer's task when admission control lets it. It has no task while it waits, because the memory of those
+    /// would slow a burst of timers down. A timer that is refused or dropped starts too.
+    private func whenAdmitted(_ body: @escaping @Sendable (TurnHandle) async -> Void) {
+        let now = Clock.elapsed()
+        let priority = CallPriority(.background, since: now, until: .distantFuture)
+        let verdict = calls.server.admissions.arrive(priority, in: .background, at: now) { { _ in self.inTask(body) } }
+        if case .waits = verdict { return }
+        inTask(body)
     }
 
     /// Runs the timer's method in a turn, gives the outcome to the scheduler, and reports a failure.

@@ -131,7 +131,7 @@ final class SystemStateCell: Sendable {
                 return (false, "its changes were dropped: \(why)".capped(bytes: Limits.shownBytes))
             }
             if unsavedTimers.count >= 2 * Limits.firingTimers { unsavedTimers = [:] }
-            if scheduler.settings.isSynchronous { unsavedTimers[timer.name] = timer.due }
+            if writer.scheduler.settings.isSynchronous { unsavedTimers[timer.name] = timer.due }
             return (true, nil)
         }
     }
