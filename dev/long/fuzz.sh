@@ -13,11 +13,10 @@ if [[ -n ${2:-} ]]; then targets=("$2"); fi
 # The backtracer can hang for minutes after a crash.
 export SWIFT_BACKTRACE=enable=no
 findings=.build-fuzz/findings
-for target in "${targets[@]}"; do
-    # Repeat both sanitizers in one flag. Given two flags, the frontend uses only the last and omits coverage.
-    swift build -c release --scratch-path .build-fuzz --sanitize fuzzer --sanitize address \
-        -Xswiftc -sanitize=fuzzer,address --product "$target"
-done
+# SwiftPM passes the sanitizers to the compiler in the order of a set, and compiles everything again if that changes.
+# Repeat both in one flag. Given two flags, the frontend uses only the last and omits coverage.
+SWIFT_DETERMINISTIC_HASHING=1 swift build -c release --scratch-path .build-fuzz --sanitize fuzzer --sanitize address \
+    -Xswiftc -sanitize=fuzzer,address ${2:+--product "$2"}
 mkdir -p "$findings"
 for target in "${targets[@]}"; do
     # New inputs go into the build folder, not the committed corpus.
