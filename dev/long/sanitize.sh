@@ -25,6 +25,7 @@ for sanitizer in "${sanitizers[@]}"; do
     options+=(--skip 'LikeJSONTests/stack') # Sanitizers enlarge the stack frames that this test measures.
     options+=(--skip 'FloodTests/connections') # And the memory that this one measures.
     options+=(--skip 'TrapTests/(sound|corrupt)Memory') # They replace the allocator and `abort`.
+    options+=(--skip 'Planted.*BugTests') # Long searches in the simulator, whose other tests run the same code.
     if [[ $sanitizer == thread && $(uname) == Linux ]]; then
         options+=(--skip 'TrapTests/stuckHandler') # This sanitizer holds signals back while a handler runs.
         mkdir -p .build-thread
