@@ -53,14 +53,7 @@ struct HubStep: Sendable {
     mutating func passivate(_ instance: InstanceID) { ensureRest(); rest?.passivating.append(instance) }
     mutating func sleep(_ instance: InstanceID) { ensureRest(); rest?.sleeping.append(instance) }
     mutating func count(_ instance: InstanceID) { ensureRest(); rest?.counted.append(instance) }
-    mutating func renew(_ order: RenewOrder) {
-        ensureRest()
-        rest?.renewals.append(order)
-        // Renewals are performed before handovers, so a handover in this step must name the instance's new epoch.
-        for index in rest?.handed.indices ?? 0..<0 where rest?.handed[index].instance == order.instance {
-            rest?.handed[index].instance.epoch = order.epoch
-        }
-    }
+    mutating func renew(_ order: RenewOrder) { ensureRest(); rest?.renew(order) }
     mutating func suspend(_ instance: InstanceID) { ensureRest(); rest?.suspended.append(instance) }
     mutating func resume(_ instance: InstanceID) { ensureRest(); rest?.resumed.append(instance) }
     /// Emits a note after the other effects of this step.
@@ -95,6 +88,16 @@ extension HubStep: Hashable {
 }
 
 extension HubStep.Rest {
+    /// Adds a renewal. An instance ignores orders for its old epoch, so the earlier orders of this step that still
+    /// apply, and are performed after it, get the new one. Seals, counts and sleeps end with the old epoch.
+    fileprivate mutating func renew(_ order: RenewOrder) {
+        renewals.append(order)
+        func rename(_ instance: inout InstanceID) { if instance == order.instance { instance.epoch = order.epoch } }
+        for index in handed.indices { rename(&handed[index].instance) }
+        for index in suspended.indices { rename(&suspended[index]) }
+        for index in resumed.indices { rename(&resumed[index]) }
+    }
+
     fileprivate mutating func answer(_ operation: UInt64, _ settled: [ChildAnswer]) {
         if answers.last?.id == operation {
             answers[answers.count - 1].answers += settled
