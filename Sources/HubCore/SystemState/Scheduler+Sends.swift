@@ -88,6 +88,8 @@ struct OutboxRelay: Sendable {
     var untried: Set<SendID> = []
     /// The first commit that has all inherited sends.
     var inheritedSerial: UInt64 = 0
+    /// When this instance was first free to attempt an inherited send. No earlier instance gets a commit after that.
+    var inheritedAt: WallTime?
 
     /// The finished sends, by when their receivers may be told to forget them.
     var ended = DueQueue<EndedSend.Key>()
@@ -259,6 +261,13 @@ extension Scheduler {
                 && wall < (committedAt ?? wall).later(by: Limits.sendConfirmation)
         }
         guard isOrphan || isCommitted == true else { return relay.parked.append(send.receiver) }
+        if relay.inheritedAt == nil, mayHaveRun(send) { relay.inheritedAt = wall }
+        // If the last attempt throws, the send counts as not executed. So no other may arrive after it.
+        if send.abandoned == nil, send.failures.count + 1 >= Limits.sendFailures,
+            let end = endOfOtherAttempts(of: send), wall < end
+        {
+            return relay.failed.add(send.receiver, at: Instant(nanoseconds: end))
+        }
         if send.abandoned == nil, relay.lanes[send.receiver]?.missingSince != nil {
             guard relay.retries.count < Limits.sendsUnderWay / 2 else {
                 return relay.paused.add(send.receiver, at: now.advanced(by: Limits.sendPause.upperBound / 4))
@@ -285,6 +294,16 @@ extension Scheduler {
     /// Whether another instance may have delivered the send.
     private func mayHaveRun(_ send: SavedSend) -> Bool {
         send.id.producer != producer && !relay.untried.contains(send.id)
+    }
+
+    /// Until when a replaced instance, as on a node that is cut off, may still deliver the send; `nil` if none has it.
+    private func endOfOtherAttempts(of send: SavedSend) -> WallTime? {
+        mayHaveRun(send) ? relay.inheritedAt?.later(by: timeInFlight(of: send)) : nil
+    }
+
+    /// How long after a commit an attempt of the send may still arrive.
+    private func timeInFlight(of send: SavedSend) -> Duration {
+        Limits.sendConfirmation + (send.deadline ?? settings.callDeadline) + Limits.sendMargin
     }
 
     /// Whether the process still runs call-backs, which it does not once it stops or has ended.
@@ -349,8 +368,8 @@ extension Scheduler {
             isGivenUp = true
         case .threw(let error):
             failures.add(error, backOff: Limits.sendBackOff, at: wall)
-            // The receiver would not have run it if an earlier attempt had succeeded.
-            lane = OutboxRelay.Lane()
+            // The receiver would not have run it if an earlier attempt had succeeded. Another instance's may follow.
+            lane = OutboxRelay.Lane(mayHaveRun: wall < endOfOtherAttempts(of: send) ?? .min)
             isGivenUp = failures.count >= Limits.sendFailures
         case .unknown(let why):
             failures.last = why
@@ -450,8 +469,7 @@ extension Scheduler {
         relay.untried.remove(send.id)
         if send.isActivity { relay.undecodable[send.receiver] = nil }
         // By this time no duplicate of the send can still be in flight.
-        let forgettableAt = wall.later(
-            by: Limits.sendConfirmation + (send.deadline ?? settings.callDeadline) + Limits.sendMargin)
+        let forgettableAt = wall.later(by: timeInFlight(of: send))
         var ended = EndedSend(send.id, to: send.receiver, method: send.call.method, due: forgettableAt)
         ended.due = max(forgettableAt, state.endedSends[ended.key]?.due ?? 0)
         // An activity leaves no receipt. Only an outbox drainer remembers it, because its handoff may come again.

@@ -189,6 +189,7 @@ extension Scheduler {
                 if exchange(&send.isUntried, with: false) { relay.untried.insert(send.id) }
                 enqueue(send)
                 relay.inheritedSerial = lastSerial + 1
+                relay.inheritedAt = nil
             default: break
             }
         }

@@ -106,6 +106,53 @@ struct SchedulerTests {
         #expect(scheduler.isDone)
     }
 
+    /// Commits, and returns the attempts that begin at this time. The receiver throws at each.
+    private func fail(_ scheduler: inout Scheduler, at wall: WallTime) -> [SavedSend] {
+        var attempts = [SavedSend]()
+        for _ in 1...2 {
+            if let commit = scheduler.turnEnds(at: .zero).commit { scheduler.ended(commit, isCopied: true, at: .zero) }
+            for send in scheduler.next(at: .zero, wall: wall, isInTurn: false).sends {
+                scheduler.delivered(send, .threw("closed"), at: .zero, wall: wall)
+                attempts.append(send)
+            }
+        }
+        return attempts
+    }
+
+    /// Returns a scheduler with a send that has failed so often, and the successor that has loaded its state.
+    private func takeOver(afterFailures count: Int) throws -> (old: Scheduler, new: Scheduler) {
+        var (old, new) = (writer(1).scheduler, writer(2).scheduler)
+        _ = old.begin(since: nil)
+        try old.send(SavedCall("knock()", []), to: Receiver("door", of: "hub", kind: "Door"), start: nil)
+        for minute in 1...count { #expect(fail(&old, at: WallTime(minute) * 60 * Self.second).count == 1) }
+        new.adopt(old.state, initialTimers: [])
+        _ = new.begin(since: nil)
+        return (old, new)
+    }
+
+    @Test("a successor makes a send's last attempt only when none of the replaced instance can still arrive")
+    func lastAttempt() throws {
+        var (old, new) = try takeOver(afterFailures: Limits.sendFailures - 1)
+        let start = 1_000 * Self.second
+        let end = start.later(by: Limits.sendConfirmation + new.settings.callDeadline + Limits.sendMargin)
+        #expect(fail(&new, at: start).isEmpty && fail(&new, at: end - 1).isEmpty)
+        #expect(fail(&new, at: end).count == 1)
+        #expect(new.state.allSends.map(\.abandoned) == [.notExecuted])
+        // The instance that has made the send need not wait.
+        #expect(fail(&old, at: start).count == 1)
+        #expect(old.state.allSends.map(\.abandoned) == [.notExecuted])
+    }
+
+    @Test("a send that an operator gives up soon after a takeover may still run", arguments: [true, false])
+    func givenUpAfterTakeover(isSoon: Bool) throws {
+        var new = try takeOver(afterFailures: 1).new
+        let start = 1_000 * Self.second
+        if !isSoon { #expect(fail(&new, at: start - 60 * Self.second).count == 1) }
+        let isFound = new.giveUp(send: try #require(new.state.allSends.first).id.text)
+        #expect(isFound && fail(&new, at: start).count == 1)
+        #expect(new.state.allSends.map(\.abandoned) == [isSoon ? .unknown : .notExecuted])
+    }
+
     @Test("an initializer's new period applies, unless a method has replaced or cancelled the timer")
     func periods() throws {
         func timer(_ name: String, _ seconds: Int64) -> SavedTimer {
