@@ -37,6 +37,8 @@ package struct CommitQueue: Sendable {
     /// When each batch under way began, by its first ticket.
     private var underWay: [Ticket: Instant] = [:]
     private var lastBatchTime = Duration.zero
+    /// A batch that begins after this time finds ``lastBatchTime`` too old to say anything about the store.
+    private var knownUntil = Instant(nanoseconds: .min)
 
     package init(isShared: Bool) { lanes = isShared ? Limits.commitLanes.count : 1 }
 
@@ -68,6 +70,7 @@ package struct CommitQueue: Sendable {
             for row in entry.rows { bytes += row.byteCount }
         }
         waiting.removeFirst(batch.count)
+        if now > knownUntil { lastBatchTime = .zero }
         underWay[first.ticket] = now
         return batch
     }
@@ -80,6 +83,7 @@ package struct CommitQueue: Sendable {
     )] {
         if let began = batch.first.flatMap({ underWay.removeValue(forKey: $0.ticket) }) {
             lastBatchTime = began.duration(to: now)
+            knownUntil = now.advanced(by: Limits.overloadMemory)
         }
         return batch.map { ($0.ticket, outcomes[$0.ticket] ?? .unknown) }
     }

@@ -146,6 +146,11 @@ struct ParticipantTests {
         #expect(isRefused(at: 2_001))
         _ = queue.ended(slow, as: [:], at: time(3_000))
         #expect(!isRefused(at: 3_001))
+        let next = commit(at: 3_100)
+        #expect(isRefused(at: 3_101), "the store was slow a moment ago")
+        _ = queue.ended(next, as: [:], at: time(5_000))
+        _ = commit(at: 9_000)
+        #expect(!isRefused(at: 9_001), "a slow batch of long ago says nothing about this one")
     }
 
     @Test("a transaction has more time between distant nodes")
