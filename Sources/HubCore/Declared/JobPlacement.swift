@@ -30,6 +30,17 @@ package enum JobPlacement: Equatable, Sendable {
         }
     }
 
+    /// The members to place jobs among. A self-fenced one gets no processes, so it counts like one that is cordoned.
+    ///
+    /// - Parameter leftOut: see ``HubMachine/leftOutMembers``.
+    package static func members(_ members: [Member], leftOut: Set<NodeName>) -> [Member] {
+        members.map { member in
+            var member = member
+            if member.service == .inService, leftOut.contains(member.name) { member.service = .damped }
+            return member
+        }
+    }
+
     /// Whether a job's timer and its run may be dropped. A member that has not answered may declare the job.
     package static func drops(
         _ job: String, after answers: [(member: Member, jobs: Set<String>?)], of members: [Member]

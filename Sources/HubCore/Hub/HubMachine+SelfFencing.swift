@@ -5,6 +5,9 @@
 // their new owners. If every node is self-fenced, nothing moves.
 
 extension HubMachine {
+    /// The members that placement leaves out because they are self-fenced, although the view shows them in service.
+    package var leftOutMembers: Set<NodeName> { hub.candidates.leavesOutSelfFenced ? hub.candidates.selfFenced : [] }
+
     /// Changes this node's own reasons to fence itself, and tells the members if anything changed.
     mutating func changeSelfFencing(_ change: (inout SelfFencing) -> Void) {
         let before = hub.selfFencing

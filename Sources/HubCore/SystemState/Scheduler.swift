@@ -388,6 +388,13 @@ extension Scheduler {
         if state.timers[name] != nil { record(.timerRemoved(name)) }
     }
 
+    /// Lets a timer that has failed fire again at once, because the cause is gone.
+    package mutating func endBackOff(ofTimer name: String) {
+        guard var timer = state.timers[name], timer.next > timer.due else { return }
+        timer.failures.retryAt = 0
+        record(.timer(timer))
+    }
+
     private var nextTimer: WallTime? { state.timerOrder.last.flatMap { state.timers[$0]?.next } }
 
     /// Picks the due timers. They fire one at a time, and so in the order of their times, unless turns are concurrent.

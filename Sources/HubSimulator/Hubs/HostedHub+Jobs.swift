@@ -29,9 +29,16 @@ extension HostedHub {
     /// The jobs that this node declares, which depend on its index (`seat`).
     private var ownJobs: [ChildID] { ["j0"] + (seat > 0 ? ["j1"] : []) + (seat == world.plan.nodes - 1 ? ["j2"] : []) }
 
+    private var membersForJobs: [Member] {
+        JobPlacement.members(view?.members ?? [], leftOut: inspect { $0.leftOutMembers })
+    }
+
     /// The jobs that each reachable member declares.
     private var jobsOfMembers: [(member: Member, jobs: Set<String>?)] {
-        answeringMembers.map { ($0.member, Set($0.hub.ownJobs.map(\.rawValue))) }
+        let answering = answeringMembers
+        return membersForJobs.compactMap { member in
+            answering.first { $0.member.name == member.name }.map { (member, Set($0.hub.ownJobs.map(\.rawValue))) }
+        }
     }
 
     /// Declares this node's jobs again if the members have changed or the last attempt failed, and schedules the next
@@ -40,8 +47,8 @@ extension HostedHub {
         guard !world.isClosing else { return jobs.keptAwake = [] }
         later(.resumes { $0.declareJobs() }, after: Time(Limits.jobPollInterval))
         checkJobs()
-        guard isInformed, !isLeaving, jobs.pending == 0, let members = view?.members, members != jobs.declaredAmong
-        else { return }
+        let members = membersForJobs
+        guard isInformed, !isLeaving, jobs.pending == 0, view != nil, members != jobs.declaredAmong else { return }
         let answers = jobsOfMembers
         jobs.declaredAmong = answers.count == members.count ? members : nil
         for job in ownJobs {
@@ -76,15 +83,18 @@ extension HostedHub {
         call(job, number, for: purpose, mayStart: true)
     }
 
-    /// Handles a declaring call in the job's entity, instance `number`: sets the periodic timer if its host has the
-    /// job.
+    /// Handles a declaring call in the job's entity, instance `number`: if its host has the job, sets the periodic
+    /// timer or ends its back-off.
     func declare(for call: Int, in number: UInt64) {
         guard let job = instances[number]?.id.child, ownJobs.contains(job) else { return }
         world.upkeep.declaringCalls.insert(call)
         let timer = SavedTimer(
             SimulatedJobs.timer, SavedCall("tick", CallChecker.bytes(of: 0)), at: wall.later(by: SimulatedJobs.period),
             every: SimulatedJobs.period)
-        change(schedulerOf: number) { if $0.state.allTimers.isEmpty { try? $0.schedule(timer) } }
+        change(schedulerOf: number) { scheduler in
+            if scheduler.state.allTimers.isEmpty { try? scheduler.schedule(timer) }
+            scheduler.endBackOff(ofTimer: SimulatedJobs.timer)
+        }
     }
 
     /// Handles a job's timer. Runs the job if this node declares it, and otherwise drops it or moves it to a node that
@@ -98,7 +108,7 @@ extension HostedHub {
         } else if ownJobs.contains(job) {
             world.upkeep.lastJobRuns[job] = world.now
         } else {
-            var members = view?.members ?? []
+            var members = membersForJobs
             var answers = jobsOfMembers
             if world.meddler?.upkeepBug == .ignoresOthersJobs {
                 members.removeAll { $0.name != name }

@@ -5,9 +5,9 @@ public import Foundation
 /// Work that runs at set times, once in the whole cluster. List it in ``HubConfiguration/jobs``.
 ///
 /// While the members run different releases, a job runs on a member that declares it, with that member's times and
-/// code. It waits, and counts as failing, while all those members take no processes, because they are cordoned or have
-/// the placement weight 0. A renamed job is another job, so both run until the deploy ends. If a hub had no jobs at all
-/// for a while, a job that is added again runs once for the times that it missed.
+/// code. It waits, and counts as failing, while all those members take no processes, because they are cordoned, cannot
+/// save, or have the placement weight 0. A renamed job is another job, so both run until the deploy ends. If a hub had
+/// no jobs at all for a while, a job that is added again runs once for the times that it missed.
 ///
 /// See <doc:Timers#A-nightly-job>.
 public struct Job: Sendable {

@@ -30,6 +30,8 @@ distributed actor JobEntity: Entity, Publishing {
         guard let job else { return false }
         // Do not replace a timer that is already due. Its `tick()` updates the schedule afterwards.
         if !context.timers.contains(where: { $0.due <= context.clock.now }) { try await follow(job) }
+        // The timer may have failed on nodes that lack the job, and would otherwise pause for up to minutes.
+        try changeScheduler { scheduler throws(HubError) in scheduler.endBackOff(ofTimer: "next") }
         return true
     }
 

@@ -81,7 +81,7 @@ final class JobTable: Sendable {
     }
 
     /// Whether a round of `declare()` calls has finished since the members last changed, successfully or not.
-    var hasTried: Bool { state.withLock { $0.last?.members } == hub?.runtime.members }
+    var hasTried: Bool { state.withLock { $0.last?.members } == hub?.runtime.membersForJobs }
 
     func start(in hub: Hub) {
         state.withLock { $0 = State(runtime: hub.runtime, node: hub.node) }
@@ -96,7 +96,7 @@ final class JobTable: Sendable {
     /// - Returns: the pause before the next check; `nil` if the hub has ended.
     private func declare() async -> Duration? {
         guard let hub, !hub.runtime.isOver else { return nil }
-        let members = hub.runtime.members
+        let members = hub.runtime.membersForJobs
         let last = state.withLock { $0.last }
         guard hub.runtime.isInformed, last?.members != members || last?.isDeclared == false else {
             return Limits.jobPollInterval
@@ -163,7 +163,7 @@ final class JobTable: Sendable {
     ///   take the job's entity, the entity moves there.
     func checkIsRemoved(_ name: String) async throws {
         guard let hub else { throw CancellationError() }
-        let members = hub.runtime.members
+        let members = hub.runtime.membersForJobs
         let answers = await hub.runtime.jobs(of: members)
         if JobPlacement.drops(name, after: answers, of: members) { return }
         let why: String

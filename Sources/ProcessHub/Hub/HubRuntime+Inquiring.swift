@@ -45,6 +45,9 @@ extension HubRuntime {
         }
     }
 
+    /// See ``JobPlacement/members(_:leftOut:)``.
+    var membersForJobs: [Member] { JobPlacement.members(members, leftOut: driver.inspect { $0.leftOutMembers }) }
+
     /// The members with their jobs, for ``JobPlacement``. A member that does not answer in time is left out.
     func jobs(of members: [Member]) async -> [(member: Member, jobs: Set<String>?)] {
         await answers(of: members) { (member: $0, jobs: try await self.jobs(on: $0.name)) }

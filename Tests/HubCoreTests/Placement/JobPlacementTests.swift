@@ -25,6 +25,18 @@ struct JobPlacementTests {
         #expect(placement([nil, ["x"]]) == .pinned("b"))
     }
 
+    @Test("a job is not pinned to a member that is self-fenced")
+    func selfFenced() {
+        let all = (["a", "b", "c"] as [NodeName]).map { Member(name: $0, incarnation: Incarnation(rawValue: 1)) }
+        func placed(_ jobs: [Set<String>?]) -> JobPlacement {
+            let members = JobPlacement.members(all, leftOut: ["b"])
+            return JobPlacement(of: "x", among: zip(members, jobs).map { (member: $0, jobs: $1) })
+        }
+        #expect(placed([["y"], ["x"], ["x"]]) == .pinned("c"))
+        #expect(placed([["y"], ["x"], ["y"]]) == .waiting)
+        #expect(placed([["x"], ["x"], ["x"]]) == .anywhere)
+    }
+
     @Test("a job is removed only if no member may have it")
     func removal() {
         #expect(placement([["y"], []]) == .removed)
