@@ -165,9 +165,11 @@ extension HubWorld {
             let systemState = hub.store.state(of: child, at: 0).flatMap {
                 try? FramedStateContents($0.state).systemState
             }
-            guard let timer = systemState?.allTimers.min(by: { $0.due < $1.due }),
-                let fault = liveness?.waits(since: now - (wall - timer.due), at: now)
-            else { continue }
+            guard let timer = systemState?.allTimers.min(by: { $0.due < $1.due }) else { continue }
+            // A job's timer fires and fails while no node that declares the job can host it, so only its next attempt
+            // can be late. `checkJobs` bounds the time until the job runs.
+            let due = hub.isJob(child) ? timer.next : timer.due
+            guard let fault = liveness?.waits(since: now - (wall - due), at: now) else { continue }
             hub.complain(.overdue, "the timer \(timer.name) of \(child) \(fault)")
         }
     }
