@@ -59,6 +59,7 @@ extension Hosting {
         guard let slot = children[index]?.slot else { return }
         set(.queued, index)
         if !hub.registry.isWithheld(slot.slot) { show(index, &hub) }
+        hub.registry.noteQueued(true, slot.slot)
         starts.append(slot, for: priority(for: index, &hub))
         _ = startMore(&hub)
     }
@@ -120,6 +121,7 @@ extension Hosting {
             child.idle = idle
         }
         set(.starting, index)
+        hub.registry.noteQueued(false, slot)
         if child.revision != hosted.revision { children.change(index) { $0.revision = child.revision } }
         if hosted.deferral != nil { children.change(index) { $0.deferral = nil } }
         let kept = hosted.state

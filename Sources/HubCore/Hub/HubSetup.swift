@@ -94,6 +94,7 @@ package struct HubSetup: Sendable {
         settings.sharesStore = store == .shared
         settings.fitness = fitnessSettings
         settings.registry.isRecorded = store != .none
+        if settings.sharesStore { settings.registry.storedKinds = settings.savedKinds ?? [] }
         settings.registry.tombstoneLifetime = stopRetention
         // On a shared store, entities stay out of the other nodes' registries, if any node can compute their owner.
         if settings.sharesStore, !settings.hasReplicas, distribution is RendezvousHashing {

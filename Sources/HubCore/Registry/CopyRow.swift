@@ -17,7 +17,7 @@ struct CopyRow: Equatable, Sendable {
     var target = UInt32.none
     var slice: UInt16 = 0
     var status = Status.active
-    /// Bits: `goesOn`, `mayHaveCursor` and `isLoose`.
+    /// Bits: `goesOn`, `mayHaveCursor`, `isLoose` and `isQueued`.
     var flags: UInt8 = 0
 
     /// The raw values are used on the wire.
@@ -35,6 +35,13 @@ struct CopyRow: Equatable, Sendable {
     var goesOn: Bool {
         get { flags & 1 != 0 }
         set { flags = newValue ? flags | 1 : flags & ~1 }
+    }
+
+    /// Whether this node's starting copy has no instance yet, because it waits for its turn or for the authority. Peers
+    /// are not told.
+    var isQueued: Bool {
+        get { flags & 8 != 0 }
+        set { flags = newValue ? flags | 8 : flags & ~8 }
     }
 
     /// Whether a transfer of the slice may point at this row, and must be adjusted when the row is unlinked.

@@ -22,6 +22,11 @@ extension Registry {
         touch(slot)
     }
 
+    /// Records whether this node's starting copy still waits for its instance to be ordered.
+    package mutating func noteQueued(_ isQueued: Bool, _ slot: Slot) {
+        if let index = copyIndex(of: slot, in: Slice.own) { copies[index].isQueued = isQueued }
+    }
+
     /// Writes this node's copy under the slice's next number, so that it is replicated.
     mutating func putRegistered(_ copy: Copy, of slot: Slot) {
         slices[Int(Slice.own)].number += 1

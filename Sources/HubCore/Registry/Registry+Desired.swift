@@ -110,7 +110,9 @@ extension Registry {
         if tombstone.stopReason == .sleep {
             concernsOtherInstance = !settings.isRecorded && copy.status == .active && own.since == tombstone.since
         } else if let scope = tombstone.scope, let epoch = copy.livingEpoch {
-            let isOfOtherStart = own.since != tombstone.since && starter(of: slot) != tombstone.operationID
+            let isOfOtherStart =
+                own.since != tombstone.since && starter(of: slot) != tombstone.operationID
+                && !waitsForErasedStart(slot, scope)
             concernsOtherInstance =
                 scope.spares(epoch, isOfOtherStart: isOfOtherStart) && !isFromSource(scope, of: slot)
         }
@@ -118,6 +120,17 @@ extension Registry {
             && setDesired(
                 own.content, since: tombstone.since, for: own.id, operationID: own.operationID, at: now, into: &actions)
                 != nil
+    }
+
+    /// Whether this node only waits to make an instance, for a start that the stop has erased from the shared store.
+    ///
+    /// A requested stop is ordered by its request, so its tombstone looks like that of another start. An entry that
+    /// overrode it would be later than the erasure, and the next instance would take itself for a new process.
+    private mutating func waitsForErasedStart(_ slot: Slot, _ scope: StopScope) -> Bool {
+        guard since(of: slot).time <= scope.states, kind(of: slot).map(settings.storedKinds.contains) == true,
+            let index = copyIndex(of: slot, in: Slice.own)
+        else { return false }
+        return copies[index].status == .idle || (copies[index].status == .starting && copies[index].isQueued)
     }
 
     /// Records the epoch of the move that brings the child here, or forgets it if `epoch` is `nil`.

@@ -29,6 +29,8 @@ package struct RegistrySettings: Equatable, Sendable {
     package var isRecorded = false
     /// Whether this node may run unregistered children.
     package var hasHashRange = false
+    /// The kinds whose states a shared store keeps.
+    package var storedKinds: Set<ProcessKind> = []
 
     package init() {}
 }
