@@ -87,6 +87,7 @@ package struct HostedChild: Hashable, Sendable {
         var isToRestart = false
         var isLetGo = false
         var isMerging = false
+        var isStartPutOff = false
         var isStateOnly = false
         var revision = 0
         static let none = Rare()
@@ -266,6 +267,13 @@ extension HostedChild {
     package var isLetGo: Bool {
         get { known.isLetGo }
         set { changeRare { $0.isLetGo = newValue } }
+    }
+
+    /// The child's first instance had to wait for the authority, and none has started since. Its ``cause`` is then that
+    /// of a restart, because another node may have run the child meanwhile.
+    var isStartPutOff: Bool {
+        get { known.isStartPutOff }
+        set { changeRare { $0.isStartPutOff = newValue } }
     }
 
     /// The instance is merging a duplicate's state and must not move.

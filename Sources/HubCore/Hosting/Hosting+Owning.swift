@@ -84,7 +84,9 @@ extension Hosting {
         let least = hub.isMovedToThisNode(slot) ? .zero : wait
         let until = hub.now.advanced(by: least + Limits.moveBackoffMinimum * Int(1 + hub.random.next() % 4))
         switch phase(index) {
-        case .claiming: rest(index, until: until, &hub)
+        case .claiming:
+            if children[index]?.cause == .start { children.change(index) { $0.isStartPutOff = true } }
+            rest(index, until: until, &hub)
         case .opening:
             children.change(index) { $0.phase = .hidden }
             wake(index, at: until, &hub)

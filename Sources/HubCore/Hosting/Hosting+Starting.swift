@@ -181,6 +181,7 @@ extension Hosting {
             // The instance has no entry, so nothing else would stop it.
             return hub.step.stop(StopOrder(instance: instance, shutdown: Limits.childShutdown, cause: .superseded(nil)))
         }
+        if child.isStartPutOff { children.change(index) { $0.isStartPutOff = false } }
         // A started instance has completed its fence. The exception is the first instance of a child that never sleeps,
         // which reports its fence later. This matters because a stop erases only the states of fenced epochs.
         let isFencedLater = child.cause == .start && !hub.registry.isOnDemand(slot)

@@ -111,7 +111,8 @@ extension HubContext {
     mutating func rollBackStart(of slot: Slot, after child: HostedChild? = nil) {
         if settings.registry.isRecorded, registry.isOnDemand(slot) { return stopDesiring(of: slot, because: .sleep) }
         if let child, case let scope = scope(ending: child) {
-            return stopDesiring(of: slot, because: child.cause == .start ? .neverRan(scope) : .ended(scope))
+            let isFirst = child.cause == .start || child.isStartPutOff
+            return stopDesiring(of: slot, because: isFirst ? .neverRan(scope) : .ended(scope))
         }
         let scope = scopeOfRollback(slot, askedAt: registry.since(of: slot))
         stopDesiring(of: slot, because: .takenBack(scope, start: nil))
