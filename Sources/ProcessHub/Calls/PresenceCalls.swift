@@ -9,7 +9,7 @@ internal import Synchronization
 //
 // The resulting list is stored as the argument of a timer that never fires. So it is saved and rolled back with the
 // state, and earlier versions of the library preserve it. While users are present, all nodes know the entity and the
-// store lists it as due, so that it is restarted after any crash. A new instance gives each saved user one lease.
+// store lists it as due, so that it is restarted after any crash.
 extension SavedTimer {
     /// In the year 2255.
     private static let never: WallTime = 9_000_000_000_000_000_000
@@ -48,11 +48,9 @@ extension CallDriver {
         guard let cell = instance.info.entity?.presence else { return PresenceList() }
         let (leased, isFirst) = cell.state.withLock { state -> (PresenceList, Bool) in
             let isFirst = state.leases == nil
-            var leases = state.leases.take() ?? Leases(inheriting: list.users, unheard: Set(list.unheard ?? []))
+            var leases = state.leases.take() ?? Leases(inheriting: list)
             if let report { leases.heard(report) }
-            var leased = list
-            if case let users = leases.users, users != Set(list.users) { leased.users = users.sorted() }
-            leased.unheard = leases.unheard
+            let leased = leases.updating(list)
             if report != nil { state.needsSavingTurn = leased != list }
             state.leases = leases
             return (leased, isFirst)
@@ -75,9 +73,9 @@ extension CallDriver {
             if isSuspended || (isInTurn && turns == lastTurns) { continue }
             // `nil` if no lease is left; otherwise whether a turn must update the saved list.
             let needsSavingTurn = cell.state.withLock { state -> Bool? in
-                let unheard = state.leases?.unheard
+                let silence = state.leases?.silence
                 let hasLeft = state.leases?.secondPassed() == true
-                if hasLeft || state.leases?.unheard != unheard { state.needsSavingTurn = true }
+                if hasLeft || state.leases?.silence != silence { state.needsSavingTurn = true }
                 if state.leases?.isEmpty == true, !state.needsSavingTurn { state.leases = nil }
                 return state.leases == nil ? nil : state.needsSavingTurn
             }

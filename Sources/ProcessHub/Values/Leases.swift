@@ -5,7 +5,7 @@
 // 1. Each gateway's `Attendance` sends a `PresenceReport` to the entity, at each change and every few seconds.
 // 2. `Leases` decides in memory who is present. `PresenceCalls.swift` counts the seconds, and saves the result as a
 //    `PresenceList` together with the entity's state.
-// 3. After a crash or a move, the new instance gives each saved user one lease, until the gateways report again.
+// 3. After a crash or a move, the new instance gives each saved user the rest of a lease, until the gateways report.
 
 package enum PresenceLimits {
     /// How often a gateway repeats its report.
@@ -19,6 +19,8 @@ package enum PresenceLimits {
     static let closedSeconds = 5
     /// A *round*: the time within which every gateway that has a user will have reported.
     static let roundSeconds = 8
+    /// How often a new instance saves for how long it has waited for its users to be reported.
+    static let countSeconds = 2
 }
 
 /// One gateway's report to an entity of the users who follow it there.
@@ -48,8 +50,10 @@ struct PresenceList: Codable, Equatable, Sendable {
     var users: [String] = []
     /// When the first of them came, in nanoseconds since 1970.
     var since: Int64 = 0
-    /// The users whom no gateway has reported lately. Without this, each move would give those users a full lease
-    /// again.
+    /// For the users whom no gateway has reported lately, the seconds of their leases that have passed. Without this,
+    /// each move would give those users a full lease again.
+    var silence: [String: Int]?
+    /// Those of them who have been silent for a round, sorted. Nodes of 1.4 and earlier know only this.
     var unheard: [String]?
 }
 
@@ -63,18 +67,39 @@ struct Leases: Sendable {
     private var named: [String: Int] = [:]
 
     /// Starts with a lease for each saved user. A new instance does not know their gateways, which need time to report.
-    init(inheriting users: [String], unheard: Set<String> = []) {
-        for user in users {
-            let last = unheard.contains(user) ? -PresenceLimits.roundSeconds : 0
+    init(inheriting list: PresenceList) {
+        let unheard = Set(list.unheard ?? [])
+        for user in list.users {
+            let last = -(list.silence?[user] ?? (unheard.contains(user) ? PresenceLimits.roundSeconds : 0))
             named[user] = last
             ends[user] = [nil: last + PresenceLimits.silentSeconds]
         }
     }
 
-    /// The users whom no gateway has named for a whole round, sorted; `nil` if there are none.
-    var unheard: [String]? {
-        let users = named.filter { now - $0.value >= PresenceLimits.roundSeconds }.keys
-        return users.isEmpty ? nil : users.sorted()
+    /// What to save as ``PresenceList/silence``. Each change of it costs a save, so it is coarse. A user whom a gateway
+    /// has named counts as silent for one round at most. An inherited lease is counted in small steps, because one move
+    /// often follows another.
+    var silence: [String: Int]? {
+        var silence: [String: Int] = [:]
+        for (user, last) in named {
+            let seconds = now - last
+            if ends[user]?.keys.allSatisfy({ $0 == nil }) == true, seconds >= PresenceLimits.countSeconds {
+                silence[user] = seconds - seconds % PresenceLimits.countSeconds
+            } else if seconds >= PresenceLimits.roundSeconds {
+                silence[user] = PresenceLimits.roundSeconds
+            }
+        }
+        return silence.isEmpty ? nil : silence
+    }
+
+    /// Returns `list` with the users who hold a lease now, and their silence.
+    func updating(_ list: PresenceList) -> PresenceList {
+        var list = list
+        if case let users = users, users != Set(list.users) { list.users = users.sorted() }
+        list.silence = silence
+        let unheard = list.silence?.filter { $0.value >= PresenceLimits.roundSeconds }.keys.sorted()
+        list.unheard = unheard == [] ? nil : unheard
+        return list
     }
 
     var users: Set<String> { Set(ends.keys) }

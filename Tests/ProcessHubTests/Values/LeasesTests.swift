@@ -8,7 +8,7 @@ import Testing
 struct LeasesTests {
     /// The second in which each user leaves, if the reports come in these seconds.
     private func leaves(inheriting users: [String] = [], _ reports: [(Int, PresenceReport)]) -> [String: Int] {
-        var (leases, left) = (Leases(inheriting: users), [String: Int]())
+        var (leases, left) = (Leases(inheriting: PresenceList(users: users)), [String: Int]())
         for second in 0..<60 {
             for (time, report) in reports where time == second { leases.heard(report) }
             let before = leases.users
@@ -42,20 +42,47 @@ struct LeasesTests {
         #expect(leaves(inheriting: ["ada", "bob", "eve"], reports) == ["bob": 9, "eve": 18, "ada": 19])
     }
 
-    @Test("a move does not give a whole lease again to a user who has been silent for a round")
-    func moved() {
-        var first = Leases(inheriting: ["ada", "bob"])
-        for _ in 0..<8 { _ = first.secondPassed() }
-        first.heard(PresenceReport(gateway: 1, following: ["ada"]))
-        #expect(first.unheard == ["bob"])
-        var second = Leases(inheriting: ["ada", "bob"], unheard: ["bob"])
-        let ends = (1...20).filter { _ in second.secondPassed() }
-        #expect(ends == [10, 18])
+    @Test("moves in a row do not keep a user who has left, nor lose one who follows", arguments: 2...20)
+    func moved(everySeconds: Int) {
+        var list = PresenceList(users: ["ada", "bob"])
+        var leases = Leases(inheriting: list)
+        var left: Int?
+        for second in 1...60 {
+            _ = leases.secondPassed()
+            if second % 4 == 0 { leases.heard(PresenceReport(gateway: 1, following: ["ada"])) }
+            list = leases.updating(list)
+            #expect(list.users.contains("ada"))
+            if !list.users.contains("bob") { left = left ?? second }
+            if second % everySeconds == 0 { leases = Leases(inheriting: list) }
+        }
+        #expect((18...26).contains(left ?? .max))
+    }
+
+    @Test("a user who is reported costs no save, and a gateway that falls silent costs one before the leave")
+    func saves() {
+        var list = PresenceList(users: ["ada"])
+        var leases = Leases(inheriting: list)
+        var saves: [Int] = []
+        for second in 0..<60 {
+            if second % 4 == 0, second <= 20 { leases.heard(PresenceReport(gateway: 1, following: ["ada"])) }
+            _ = leases.secondPassed()
+            if leases.updating(list) != list { saves.append(second + 1) }
+            list = leases.updating(list)
+        }
+        #expect(saves == [28, 38])
+    }
+
+    @Test("nodes of 1.4 tell and are told who has been silent for a round")
+    func earlierNodes() {
+        let list = PresenceList(users: ["ada", "bob"], unheard: ["bob"])
+        var leases = Leases(inheriting: list)
+        #expect(leases.updating(list).unheard == ["bob"])
+        #expect((1...20).filter { _ in leases.secondPassed() } == [10, 18])
     }
 
     @Test("a full room keeps its users, and admits no other")
     func full() {
-        var leases = Leases(inheriting: (0..<PresenceLimits.users).map(String.init))
+        var leases = Leases(inheriting: PresenceList(users: (0..<PresenceLimits.users).map(String.init)))
         leases.heard(PresenceReport(gateway: 1, following: ["ada", "0"]))
         #expect(leases.users.count == PresenceLimits.users && !leases.users.contains("ada"))
     }
