@@ -8,16 +8,19 @@ final class FeedLag: Sendable {
     private struct State {
         var waitingSince: [Int: ContinuousClock.Instant] = [:]
         var behind: Set<Int> = []
+        /// Some feed tells of waits that began earlier, so it can fall behind at any moment.
+        var hasLateNews = false
     }
 
     private let state = Mutex(State())
     private let waits = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     /// Notes that the feed has had something to write since `lag` ago. Does nothing if it is already waiting.
-    func begin(_ feed: Int, after lag: Duration = .zero) {
+    func begin(_ feed: Int, after lag: Duration? = nil) {
         let isNew = state.withLock { state in
+            if lag != nil { state.hasLateNews = true }
             guard state.waitingSince[feed] == nil, !state.behind.contains(feed) else { return false }
-            state.waitingSince[feed] = .now - lag
+            state.waitingSince[feed] = .now - (lag ?? .zero)
             return true
         }
         if isNew { waits.continuation.yield() }
@@ -42,7 +45,12 @@ final class FeedLag: Sendable {
     func watch(limit: Duration, noticed: () -> Void, tell: (Int) -> Void) async throws {
         let step = limit / GatewayLimits.lagChecks
         for await _ in waits.stream {
-            try await Task.sleep(for: step)
+            // A busy stream would otherwise wake this task once for each write.
+            let pause = state.withLock { state in
+                if state.hasLateNews { return step }
+                return max(step, limit - step - (state.waitingSince.values.min()?.duration(to: .now) ?? .zero))
+            }
+            try await Task.sleep(for: pause)
             let isAnyNew = state.withLock { state in
                 let before = state.behind.count
                 for (feed, since) in state.waitingSince where since.duration(to: .now) > limit - step {

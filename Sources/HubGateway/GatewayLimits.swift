@@ -132,7 +132,7 @@ public struct GatewayLimits: Sendable {
     static let reportPause = Duration.microseconds(200)
     /// How long an ended stream may take to write its last bytes.
     static let closingTime = Duration.seconds(1)
-    /// How many times a waiting feed is checked within `lag`.
+    /// How many times a waiting list is checked within `lag`.
     static let lagChecks = 10
     /// The bounds of the backoff before a failed feed is retried.
     static let feedPause = Duration.milliseconds(250)...Duration.seconds(15)
