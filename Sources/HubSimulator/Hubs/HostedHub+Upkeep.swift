@@ -152,7 +152,7 @@ extension HostedHub {
             var sweep = HistorySweep()
             for summary in hub.store.history(of: SegmentID.summaries).compactMap({ SegmentSummary($0.value) }) {
                 var lastEntry: UInt64?
-                if bug != .ignoresLastEntry, sweep.needsLastEntry(of: summary, keptFor: keptFor, at: hub.wall) {
+                if sweep.needsLastEntry(of: summary, keptFor: keptFor, at: hub.wall) {
                     lastEntry = hub.store.history(of: summary.id.entries).first.flatMap { PastChange($0.value) }?.time
                 }
                 guard sweep.cuts(at: summary, keptFor: keptFor, lastEntry: lastEntry, at: hub.wall) else { continue }

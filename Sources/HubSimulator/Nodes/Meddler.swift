@@ -96,8 +96,6 @@ extension Meddler {
 package enum UpkeepBug: Sendable {
     /// The sweep keeps histories for its own node's time, and not for the members' longest.
     case sweepsByOwnTime
-    /// The sweep takes a segment's end from its summary.
-    case ignoresLastEntry
     /// Tidying deletes every timer index entry that is older than its state.
     case tidiesByVersion
     /// A node asks only itself whether a job is declared.

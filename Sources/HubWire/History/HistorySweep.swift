@@ -17,7 +17,7 @@ package struct HistorySweep: Sendable {
     package init() {}
 
     /// Whether ``cuts(at:keptFor:lastEntry:at:)`` needs the time of the segment's last entry. Its summary only gives an
-    /// estimate, because a node that keeps the history for longer may have gone on with the segment.
+    /// estimate, because a former member that kept the history for longer may have gone on with the segment.
     package func needsLastEntry(of summary: SegmentSummary, keptFor: Duration?, at wall: WallTime) -> Bool {
         !(hasCut && summary.id.child == child) && Self.isExpired(summary, keptFor: keptFor, lastEntry: nil, at: wall)
     }
@@ -25,7 +25,10 @@ package struct HistorySweep: Sendable {
     private static func isExpired(_ summary: SegmentSummary, keptFor: Duration?, lastEntry: UInt64?, at wall: WallTime)
         -> Bool
     {
-        let estimate = WallTime(clamping: summary.id.start).later(by: summary.keptFor / HistoryLimits.segmentsInTime)
+        // The estimate must cover the older segments too, which are deleted with this one. One of them can have later
+        // entries, if the entity was stopped and began again on a node whose clock is behind.
+        let span = max(summary.keptFor, keptFor ?? .zero) / HistoryLimits.segmentsInTime
+        let estimate = WallTime(clamping: summary.id.start).later(by: span)
         return max(estimate, WallTime(clamping: lastEntry ?? 0)).later(by: keptFor ?? summary.keptFor) < wall
     }
 

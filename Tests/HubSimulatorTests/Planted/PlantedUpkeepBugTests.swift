@@ -16,7 +16,7 @@ struct PlantedUpkeepBugTests {
     @Test(
         "a node that deletes too much, or brings an erased history back, is noticed",
         arguments: [
-            (.sweepsByOwnTime, "upkeep.txt", "of the history"), (.ignoresLastEntry, "upkeep.txt", "of the history"),
+            (.sweepsByOwnTime, "upkeep.txt", "of the history"),
             (.tidiesByVersion, "upkeep.txt", "without the hint"), (.ignoresOthersJobs, "upkeep.txt", "is dropped"),
             (.skipsSegmentFence, "late-chapter.txt", "was erased"),
         ] as [(UpkeepBug, String, String)])

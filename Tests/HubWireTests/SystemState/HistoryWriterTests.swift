@@ -145,6 +145,17 @@ struct HistoryWriterTests {
         #expect(cuts == [false, true])
     }
 
+    @Test("a canary's segment stays as long as an older one of another member can have entries")
+    func shorterCanary() {
+        let summary = SegmentSummary(id: SegmentID("a", start: 1), release: "", keptFor: .seconds(8), byteCount: 1)
+        let cuts = [89, 91].map { second in
+            var sweep = HistorySweep()
+            let wall = WallTime(0).later(by: .seconds(second))
+            return sweep.cuts(at: summary, keptFor: .seconds(80), lastEntry: 2, at: wall)
+        }
+        #expect(cuts == [false, true])
+    }
+
     @Test("the sweep cuts each entity's history at its size, but leaves two segments")
     func size() {
         var sweep = HistorySweep()
