@@ -151,7 +151,7 @@ extension HubMachine {
 
     mutating func hashRangeDue() {
         unregistered.isRepeatScheduled = false
-        hub.hashRanges.askAgain()
+        hub.hashRanges.askAgain(hasQuorum: !hub.isPartitioned)
     }
 
     /// Continues the work for followers, and the exchange of hash ranges.

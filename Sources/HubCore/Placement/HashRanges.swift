@@ -176,8 +176,10 @@ package struct HashRanges: Hashable, Sendable {
     }
 
     /// Repeats the hash range to those that have not answered it.
-    package mutating func askAgain() {
-        if !earlier.isEmpty { repeats += 1 }
+    ///
+    /// - Parameter hasQuorum: without a quorum, members cannot answer, so the wait for them begins anew.
+    package mutating func askAgain(hasQuorum: Bool = true) {
+        if !earlier.isEmpty { repeats = hasQuorum ? repeats + 1 : 0 }
         for (name, peer) in peers where peer.news?.heard != stamp { peers[name]?.needsAnnouncement = true }
     }
 
