@@ -70,7 +70,7 @@ let package = Package(
         .package(url: "https://github.com/groue/GRDB.swift", from: "7.10.0"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
-        // For HubSecret and `phub certs`.
+        // For HubSecret, `phub certs` and the signatures of a gateway's cursors.
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
         .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
         .package(url: "https://github.com/apple/swift-crypto", "3.12.3"..<"5.0.0"),
@@ -203,6 +203,7 @@ let package = Package(
             name: "HubGateway",
             dependencies: [
                 "ProcessHub", "HubClient", "HubHTTP",
+                .product(name: "Crypto", package: "swift-crypto", condition: admin),
                 .product(name: "Hummingbird", package: "hummingbird", condition: admin),
                 .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
                 .product(name: "Logging", package: "swift-log"),
@@ -221,7 +222,6 @@ let package = Package(
                 .product(name: "HummingbirdCore", package: "hummingbird", condition: admin),
                 .product(name: "HummingbirdTLS", package: "hummingbird", condition: admin),
                 .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
-                .product(name: "Instrumentation", package: "swift-distributed-tracing"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -405,7 +405,7 @@ let package = Package(
             name: "UserTests",
             dependencies: [
                 "Handoff", "ProcessHub", "HubAdmin", "HubCommand", "HubEtcd", "HubMetrics", "HubPostgres", "HubTesting",
-                "HubClient", "HubGateway", "HubSecret", "TestEtcd", "TestPostgres", "TestSupport",
+                "HubClient", "HubGateway", "HubSecret", "HubSQLite", "TestEtcd", "TestPostgres", "TestSupport",
                 .product(name: "Hummingbird", package: "hummingbird", condition: admin),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
@@ -413,7 +413,7 @@ let package = Package(
             ],
             exclude: [
                 "Formats/Format2", "Formats/Format3", "Formats/Format4", "Formats/Format5", "Formats/Format6",
-                "Formats/Format7", "Formats/Format8", "SystemState/Format2",
+                "Formats/Format7", "Formats/Format8", "Formats/Format1", "SystemState/Format2",
             ],
             packageAccess: false),
     ]

@@ -12,7 +12,7 @@ info:
         curl -H "Authorization: Bearer $(cat /tmp/phub-$(id -u)/token)" http://127.0.0.1:PORT/v1/nodes
 
     The token in the file `read-token` beside it is for those who only look: every GET takes it, and any other method answers
-    403 to it. Only states and the events of a process are closed to it.
+    403 to it. States, the events of a process and the texts of errors are closed to it.
 
     `phub token NAME --call KIND.METHOD` makes a scoped token, which may only call, subscribe, edit and list its kinds.
     Anything else answers 403 with the code `missingRight`.
@@ -141,7 +141,7 @@ paths:
                     type: array
                     maxItems: 20
                     items: {$ref: "#/components/schemas/ActivityLoad"}
-                  orphans: {type: array, maxItems: 20, items: {type: string}, description: A sentence for each kind that has stored entities and that no member runs}
+                  orphans: {type: array, maxItems: 20, items: {type: string}, description: A sentence for each new kind that is refused because it may be a renamed type}
                   crashCosts: {type: array, items: {type: string}, description: What a crash may cost each kind of this node}
                   quarantines:
                     type: array
@@ -505,6 +505,7 @@ paths:
                 properties:
                   processes: {type: array, items: {$ref: "#/components/schemas/Process"}}
                   next: {type: [string, "null"], description: "Goes into `after` for the next page; null on the last"}
+                  silent: {type: string, description: "A member that did not answer, so that its entities may be missing"}
                   total: {type: integer, description: "How many match on all pages; for `asleep`, on this one, which may be empty before the last"}
         default: {$ref: "#/components/responses/Fault"}
     post:
@@ -583,6 +584,7 @@ paths:
                   why: {type: string}
                   placement: {type: string, description: "`why` without the last failure, stuck sends and activities"}
                   failure: {$ref: "#/components/schemas/Failure"}
+                  hasGivenUp: {type: boolean}
                   held: {type: string}
                   stalled: {type: string}
         default: {$ref: "#/components/responses/Fault"}
@@ -624,6 +626,12 @@ paths:
             other arguments gets 422 with the code `keyReused`. Quotes around it are not part of it. Each token
             has its own keys.
           schema: {type: string, minLength: 1, maxLength: 255, pattern: '^[!#-~]([ -~]*[!-~])?$'}
+        - name: Idempotency-Key-Born
+          in: header
+          description: |
+            When the first request with this key was made. A repeat that is too late then fails with the code `expired`.
+            Without it, a process that remembers 100 000 such keys refuses new ones with the code `overloaded`.
+          schema: {type: string, format: date-time}
       requestBody:
         required: true
         content:
@@ -740,6 +748,8 @@ paths:
       tags: [processes]
       summary: Makes the next instance of a process now
       operationId: restart
+      parameters:
+        - {name: fresh, in: query, description: "Discards what the process has not saved, or had not saved when it failed", schema: {type: boolean, default: false}}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}
@@ -905,6 +915,27 @@ paths:
                         skipped: {type: string, description: Why the entity keeps its value}
                         failed: {type: string, description: The error of its edit}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/forked-states:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    delete:
+      tags: [state]
+      summary: Discards all states that have lost a fork
+      operationId: discardForked
+      parameters:
+        - {name: kind, in: query, description: Only those of this kind, schema: {type: string}}
+      responses:
+        "200":
+          description: Their number
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [outcome, states]
+                properties:
+                  outcome: {$ref: "#/components/schemas/Outcome"}
+                  states: {type: integer}
+        default: {$ref: "#/components/responses/Fault"}
   /v1/replaced-states:
     parameters:
       - {$ref: "#/components/parameters/hub"}
@@ -927,7 +958,7 @@ paths:
   /v1/entities:
     get:
       tags: [state]
-      summary: A page of the entities of a kind, awake or asleep; the read-only token gets only their keys, by key
+      summary: The entities of a kind, awake or asleep; the read-only token gets only their keys, by key
       operationId: findEntities
       parameters:
         - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
@@ -935,7 +966,7 @@ paths:
         - {name: where, in: query, description: 'Conditions, which need the full token. Each is a field, one of `=`, `!=`, `<`, `<=`, `>`, `>=` or `~` for contains, and a value without quotes. Dates are ISO 8601. In an optional field `null` is no value, and `"null"` is that text.', schema: {type: array, items: {type: string}, examples: [["user=ada", "total>=100"]]}}
         - {name: sort, in: query, description: The field to sort by instead of the key, schema: {type: string}}
         - {name: order, in: query, description: The direction of `sort`, schema: {type: string, enum: [ascending, descending], default: ascending}}
-        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: limit, in: query, description: "The size of a page, which is 100 if only `after` is given. Without both, the answer has all matches, or is the error `tooLarge` beyond 10 000 or 64 MiB", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: "`next` of the previous page", schema: {type: string}}
         - {name: states, in: query, description: Whether to include the states, schema: {type: boolean, default: false}}
       responses:
@@ -1027,6 +1058,11 @@ paths:
                   maxItems: 500
                   items: {$ref: "#/components/schemas/ImportRow"}
                   description: Replaces `rows`. A node of 1.5, which misreads some values, ignores it and answers without `isExact`
+                checkedRows:
+                  type: array
+                  maxItems: 500
+                  items: {$ref: "#/components/schemas/ImportRow"}
+                  description: Replaces both. A node before 2.0, which lacks most options, ignores it and answers without `isChecked`
                 delimiter: {type: string, description: "That of the CSV file. Unless it is a comma, 1.250 needs a `decimalMark`"}
                 options:
                   type: object
@@ -1034,6 +1070,11 @@ paths:
                   properties:
                     keyColumn: {type: string, examples: [key]}
                     decimalMark: {type: string, enum: [point, comma]}
+                    "null": {type: string, description: The cell that stands for null, examples: ["NULL"]}
+                    uuidCase: {type: string, enum: [upper, lower], description: How the program spells UUIDs in keys and texts}
+                    timeZone: {type: string, description: That of days and times which have none, examples: [Europe/Berlin]}
+                    columns: {type: object, additionalProperties: {type: string}, description: The properties of headers with other names}
+                    skippedColumns: {type: array, items: {type: string}, description: "Headers to leave out; `*` for all that name no property"}
       responses:
         "200":
           description: If a row has a fault, nothing was created
@@ -1045,6 +1086,7 @@ paths:
                 properties:
                   created: {type: integer}
                   isExact: {type: boolean, description: Whether the node knows `exactRows`}
+                  isChecked: {type: boolean, description: Whether the node knows `checkedRows`}
                   faults:
                     type: array
                     items: {type: object, required: [line, reason], properties: {line: {type: integer}, reason: {type: string}}}
@@ -1055,6 +1097,7 @@ paths:
       summary: Erases a page of the entities that meet the conditions; go on until `next` is missing
       operationId: eraseEntities
       description: |
+        It includes the stopped entities whose history ends with a match.
         The last pages finish the entities that an earlier erasure with the same conditions has left. If some entities of
         a page are left, the answer is an error that names them. Its `value` is the page, with which you can go on.
       parameters:
@@ -1063,7 +1106,7 @@ paths:
         - {name: where, in: query, description: As for `/v1/entities`, schema: {type: array, items: {type: string}, examples: [["user=ada"]]}}
         - {name: after, in: query, description: The `next` of the previous page, schema: {type: string}}
         - {name: all, in: query, description: Must be true if there is no condition, schema: {type: boolean, default: false}}
-        - {name: stopped, in: query, description: Also erases the stopped entities whose history ends with a match, schema: {type: boolean, default: false}}
+        - {name: stopped, in: query, description: Makes a node of 1.6 erase stopped entities too, schema: {type: boolean, enum: [true], default: true}}
         - {name: cancelActivities, in: query, description: Gives up activities instead of waiting for them, schema: {type: boolean, default: false}}
         - {name: preview, in: query, description: Only returns the ids, schema: {type: boolean, default: false}}
       responses:
@@ -1111,6 +1154,7 @@ paths:
                   deadLetters: {type: array, description: Each hub's oldest first, items: {$ref: "#/components/schemas/DeadLetter"}}
                   hasMoreDeadLetters: {type: boolean}
                   deadLettersFault: {type: string, description: Why the dead letters of some hub are missing}
+                  silent: {type: string, description: "A member that did not answer, so that its stuck sends are missing"}
                   states:
                     type: array
                     items:
@@ -1604,7 +1648,7 @@ components:
               process: {$ref: "#/components/schemas/Process"}
               startsOver:
                 type: boolean
-                description: After a restart, whether the process began again from its arguments, because no store or replica has its state
+                description: After a restart, whether the process began again from its arguments, because nothing kept its state
               hadData: {type: boolean, description: "For an erasure, whether the hub had anything of the process"}
               isHalted: {type: boolean, description: "For a backfill, which is halted instead of stopped: false if it had sent all its calls"}
     Fault:
@@ -1633,7 +1677,6 @@ components:
             required: [id, code, why]
             properties: {id: {type: string}, code: {type: string}, why: {type: string}}
         ids: {type: array, items: {type: string}, description: "Those that a preview would erase, or whose exported states are too large to import"}
-        keepsHistory: {type: boolean, description: "For an erasure, whether stopped entities of the kind leave a history"}
         details:
           type: object
           properties:
@@ -1711,7 +1754,7 @@ components:
       description: At most 64 bytes of UTF-8 without control characters; a longer one is answered with 413
     Outcome: {enum: [executed, notExecuted, unknown]}
     State:
-      description: "`waiting`: nobody runs it just now. `failing`: nobody does because it failed, and it is tried again. `asleep`: it is only in the store"
+      description: "`waiting`: nobody runs it just now. `failing`: nobody does because it failed, and it is tried again unless it has given up. `asleep`: it is only in the store"
       enum: [running, waiting, failing, asleep]
     Node:
       type: object
@@ -1730,6 +1773,7 @@ components:
         kinds: {type: object, additionalProperties: {type: integer}, description: How many of each kind}
         address: {type: string}
         isSelf: {type: boolean}
+        labels: {type: object, additionalProperties: {type: string}}
         isAnswering: {type: boolean, description: Only in an overview}
         health:
           description: Only in an overview, if the node answered
@@ -1850,7 +1894,7 @@ components:
         kind: {type: string}
         node: {type: string}
         callsPerSecond: {type: number}
-        busy: {type: number, description: The seconds that its methods run in each second}
+        busy: {type: number, description: "The seconds that its methods run, or its `run()` computes, in each second"}
         waiting: {type: integer, description: The calls in its queue now}
     Timer:
       type: object
@@ -1890,14 +1934,16 @@ components:
         node: {type: [string, "null"]}
         epoch: {type: [string, "null"]}
         state: {$ref: "#/components/schemas/State"}
-        failures: {type: integer, description: How often in a row it failed}
+        failures: {type: integer, description: "How often it failed, in a row or within its window"}
+        hasGivenUp: {type: boolean, description: "It is `failing`, and is tried again only by a restart"}
         tags: {type: array, items: {type: string}}
         metadata: {type: object}
         failure: {$ref: "#/components/schemas/Failure"}
         held: {type: string, description: "Why a trap keeps it from running. Listings leave out `failure`, this and what follows"}
-        isQuarantined: {type: boolean}
+        isQuarantined: {type: boolean, description: "It or its kind keeps trapping, so it is `failing`. Listings have this too"}
         stalled: {type: string, description: "What it waits for, if it has been unable to start or to commit for ten seconds"}
         lastSaved: {type: string, format: date-time, description: When the state that the store has was taken}
+        arguments: {description: "What it was started with, or a text with their size if they are large. Only for the full token"}
         pendingFault: {type: string, description: "Why `pending` is missing"}
         pending:
           description: Its first 100 timers, sends that are not confirmed, and activities that have not ended

@@ -53,6 +53,6 @@ let package = Package(
         .target(name: "HubStores", dependencies: ["HubCore"], swiftSettings: settings),
         .executableTarget(name: "StoreFuzz", dependencies: ["HubCore", "HubStores"], swiftSettings: settings),
         .executableTarget(name: "ZoneFuzz", swiftSettings: settings),
-        .executableTarget(name: "RowFuzz", swiftSettings: settings),
+        .executableTarget(name: "RowFuzz", dependencies: ["HubCore"], swiftSettings: settings),
     ]
 )

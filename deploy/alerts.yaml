@@ -97,9 +97,3 @@ groups:
         annotations:
           summary: Sends were given up, and are kept as dead letters
           description: "`phub set-aside` lists them. Fix the cause, then retry or discard each."
-      - alert: ProcessHubKeysForgotten
-        expr: increase(process_hub_forgotten_keys_total[15m]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} forgets idempotency keys before their time"
-          description: The log names the kind. Raise its `keyRetention`.

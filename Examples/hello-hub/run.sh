@@ -7,8 +7,9 @@ swift build "$@"
 program=$(swift build --show-bin-path "$@")/hello-hub
 logs=$(mktemp -d)
 trap 'kill $one $two 2>/dev/null; rm -rf "$logs"' EXIT
+cd "$logs"  # The nodes keep their states in the working directory.
 SECONDS=0
-pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/*; exit 1; }; sleep 0.2; }
+pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/{one,two,errors}; exit 1; }; sleep 0.2; }
 
 stdbuf -oL "$program" >"$logs/one" 2>"$logs/errors" & one=$!
 stdbuf -oL "$program" two >"$logs/two" 2>>"$logs/errors" & two=$!
@@ -19,7 +20,7 @@ host=$(last one) host=${host##* }
 other=$([ "$host" = one ] && echo two || echo one)
 kill -TERM "${!host}"
 wait "${!host}"
-before=$(last "$host")
+before=$(grep "on node" "$logs/$host" | tail -n 1)
 until [[ $(last "$other") == *"on node $other" ]]; do pause; done
 after=$(grep -m 1 "on node $other" "$logs/$other")
 echo "node $host last said: $before"

@@ -7,7 +7,8 @@ services:
     build: .
     scale: 3
     environment:
-      DATABASE_URL: postgresql://phub@database/phub
+      # Compose's network does not leave this machine, and this database has no certificate.
+      DATABASE_URL: postgresql://phub@database/phub?sslmode=disable
       PGPASSWORD: &password ${DATABASE_PASSWORD:?set it in .env}
       PHUB_SECRET: ${PHUB_SECRET:?set it in .env}
       PHUB_FORMER_SECRET: ${PHUB_FORMER_SECRET:-}

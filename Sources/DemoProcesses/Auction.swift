@@ -54,8 +54,6 @@ public distributed actor Auction: Replicated, Publishing {
     public static var errors: [any (Error & Codable & Sendable).Type] { [TooLow.self] }
     /// Only `highest()` is retried when its outcome is unknown.
     public static var idempotent: Set<MethodName> { ["highest()"] }
-    /// A bid is acknowledged only once the replicas have it.
-    public static var replication: CopyPace { .synchronous }
     /// A replica may answer `highest()`.
     public static var reads: Set<MethodName> { ["highest()"] }
 

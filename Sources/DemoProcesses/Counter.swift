@@ -65,8 +65,6 @@ public distributed actor Counter: Replicated {
     /// Only the two reads are retried when their outcome is unknown.
     public static var idempotent: Set<MethodName> { ["value()", "count()"] }
 
-    /// An increment is acknowledged only once the replicas have it.
-    public static var replication: CopyPace { .synchronous }
     /// A replica may answer `value()` and `count()`.
     public static var reads: Set<MethodName> { ["value()", "count()"] }
 

@@ -4,7 +4,7 @@ public import Distributed
 public import ProcessHub
 
 /// A set of accounts with transfers between them, whose balances survive a move.
-public distributed actor Ledger: Handover {
+public distributed actor Ledger: Replicated {
     /// An account has insufficient funds.
     public struct Overdrawn: Error, Codable, Hashable, CustomStringConvertible {
         /// The source of the refused transfer.

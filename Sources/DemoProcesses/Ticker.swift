@@ -4,7 +4,7 @@ public import Distributed
 public import ProcessHub
 
 /// A process that counts ticks in the background, once a second by default.
-public distributed actor Ticker: Handover {
+public distributed actor Ticker: Replicated {
     /// How fast a ticker counts.
     public struct Arguments: Codable, Sendable {
         /// The interval between ticks.

@@ -9,6 +9,7 @@ package struct Reply: Codable, Sendable {
     var body = Data()
 
     static let unsent = Reply(Wire.Fault("unreachable", retry: true))
+    static let waited = Reply(Wire.Fault("waitingForCommand"))
     /// No usable response, so the outcome is unknown. That holds even for a refused connection, because HTTP stacks
     /// resend a request by themselves when a reused connection breaks.
     static let lost = Reply(Wire.Fault("unreachable", .unknown, retry: true))
@@ -53,8 +54,11 @@ struct Attempts {
     private(set) var isInDoubt: Bool
     private var last = Reply.unsent
     private var failures = 0
+    /// What the request of an earlier command has brought for this one. It stands for the next attempt.
+    var answer: Reply?
 
-    init(isQueued: Bool = false, isInDoubt: Bool = false) {
+    init(isQueued: Bool = false, isInDoubt: Bool = false, answer: Reply? = nil) {
+        self.answer = answer
         self.isQueued = isQueued
         self.isInDoubt = isInDoubt
     }

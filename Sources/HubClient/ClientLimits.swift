@@ -19,7 +19,7 @@ package enum ClientLimits {
     static let behindTicks = 5
     static let holdTicks = 30
     static let answerTicks = 2
-    /// A command gets no optimistic update in a list that lacks as many others.
+    /// A command gets no optimistic update in a list that lacks as many others, apart from a result that it holds back.
     static let pendingCommands = 256
     /// A stream that ends in good order after this long is reopened without a pause.
     static let steadyTime = Duration.seconds(20)
@@ -30,6 +30,10 @@ package enum ClientLimits {
     static let unreadChunks = 2_048
     /// The commands in an `Outbox`, and the ordered commands of one id.
     static let queuedCommands = 1_000
+    /// The commands of one request.
+    package static let sharedCommands = 32
+    /// The body of a shared request. The gateway also begins no further command once it has as many bytes of answers.
+    package static let sharedBytes = 64 << 10
     static let unreadResults = 1_000
     package static let signalsInBatch = 64
     /// The JSON of one signal's value. A batch ends once it has as much.

@@ -13,6 +13,7 @@ actor Connection {
     let user: String
     /// Identifies this client among those of the same user, for example so that it does not get its own signals back.
     let name = UUID().uuidString
+    let order = CommandOrder()
     private let transport: Transport
     private let freshToken: @Sendable () async throws -> String?
     private var current: Token?
@@ -50,9 +51,11 @@ actor Connection {
     /// Retries a call until it has a final result, its time is up or the task is cancelled.
     ///
     /// `leaving` gets a command's timestamp (`born`) before its first attempt, and can throw to prevent that.
-    /// `attempted` gets `true` before an attempt leaves, and `false` if none has run.
+    /// `attempted` gets `true` before an attempt leaves, and `false` if none has run. With a `place` in the order,
+    /// each attempt carries the commands that wait behind it.
     func perform(
         _ call: Wire.Call, input: Data, _ attempts: Attempts = Attempts(), within time: Duration,
+        at place: CommandOrder.Place? = nil,
         leaving: @Sendable (Int64) async throws -> Void = { _ in },
         attempted: @Sendable (_ mayRun: Bool) async -> Void = { _ in }
     ) async -> Reply {
@@ -65,7 +68,10 @@ actor Connection {
             // Fetch the time again, which proves that we are online. A command that is stamped while offline would age
             // towards expiry, and its outcome would become unknown.
             if attempts.isQueued, call.born == nil { clock = nil }
-            let reply = (try? await attempt(&call, input, leaving, attempted)) ?? .unsent
+            let reply =
+                if let answer = attempts.answer.take() { answer } else {
+                    (try? await attempt(&call, input, place, leaving, attempted)) ?? .unsent
+                }
             if reply.fault?.outcome == .unknown || reply.fault?.code == "tooEarly" { clock = nil }
             guard let pause = attempts.ended(with: reply, timeLeft: timeLeft, chance: .random(in: 0...1)) else {
                 break
@@ -78,7 +84,8 @@ actor Connection {
 
     /// Makes one attempt, after stamping a new command with the gateway's time. Throws only if nothing was sent.
     private func attempt(
-        _ call: inout Wire.Call, _ input: Data, _ leaving: @Sendable (Int64) async throws -> Void,
+        _ call: inout Wire.Call, _ input: Data, _ place: CommandOrder.Place?,
+        _ leaving: @Sendable (Int64) async throws -> Void,
         _ attempted: @Sendable (Bool) async -> Void
     ) async throws -> Reply {
         let token = try await token()
@@ -93,19 +100,32 @@ actor Connection {
         #endif
         let body = try call.body(input: input)
         await attempted(true)
-        return (try? await exchange("call", body, token)).map(Reply.init) ?? .lost
+        let carried = place.map { order.carry(behind: $0, body, at: knownTime) } ?? []
+        if carried.isEmpty { return (try? await exchange("call", body, token)).map(Reply.init) ?? .lost }
+        for one in carried { await one.command.attempted(true) }
+        let (status, answer) =
+            (try? await exchange("call", Wire.Call.body(body, next: carried.map(\.text)), token)) ?? (0, Data())
+        let lines = status == 200 ? answer.split(separator: UInt8(ascii: "\n")) : []
+        let replies = (lines.isEmpty ? [answer] : lines).map { Reply(status: status, body: Data($0)) }
+        return await order.answer(carried, with: replies)
+    }
+
+    private var knownTime: Int64? {
+        guard let clock, case let age = clock.readAt.duration(to: .now), age < ClientLimits.clockTime else {
+            return nil
+        }
+        return clock.milliseconds &+ Int64(age / .milliseconds(1))
     }
 
     /// The gateway's time, or a little before; `nil` if the token was rejected.
     private func now(_ token: Token) async throws -> Int64? {
-        if let clock, case let age = clock.readAt.duration(to: .now), age < ClientLimits.clockTime {
-            return clock.milliseconds &+ Int64(age / .milliseconds(1))
-        }
+        if let knownTime { return knownTime }
         let (status, body) = try await exchange("time", nil, token)
         if status == 401 { return nil }
-        let now = try Wire.decode(Int64.self, at: "now", in: body)
-        clock = (now, .now)
-        return now
+        let time = try Wire.decode(Wire.Time.self, in: body)
+        clock = (time.now, .now)
+        order.learn(time)
+        return time.now
     }
 
     /// Makes one request and reads its whole response. An oversized body is returned as empty.
@@ -118,7 +138,7 @@ actor Connection {
                 case .status(let code): status = code
                 case .data(let data): answer.append(data)
                 }
-                if answer.count > ClientLimits.answerBytes { return (status, Data()) }
+                if answer.count > ClientLimits.answerBytes + ClientLimits.sharedBytes { return (status, Data()) }
             }
             return (status, answer)
         }

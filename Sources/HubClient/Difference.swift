@@ -25,7 +25,7 @@ package struct Difference: Codable, Equatable, Sendable {
 
     package init(_ parts: [Part], giving new: [UInt8]) {
         self.parts = parts
-        check = Self.hash(new)
+        check = Wire.hash(new)
     }
 
     /// Returns the new data, or `nil` if the difference was not made for `old`.
@@ -39,12 +39,6 @@ package struct Difference: Codable, Equatable, Sendable {
             new += Data(part.text.utf8)
             if new.count > ClientLimits.answerBytes { return nil }
         }
-        return Self.hash(Array(new)) == check ? new : nil
-    }
-
-    private static func hash(_ bytes: [UInt8]) -> UInt32 {
-        var hash: UInt32 = 0x811C_9DC5
-        for byte in bytes { hash = (hash ^ UInt32(byte)) &* 0x0100_0193 }
-        return hash
+        return Wire.hash(Array(new)) == check ? new : nil
     }
 }

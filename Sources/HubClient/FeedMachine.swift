@@ -74,7 +74,10 @@ package struct FeedMachine<Value: Codable & Sendable, Event: Codable & Sendable>
             live.apply(&value, event.value)
             request.after = event.cursor
             state = LiveState(value: value)
-        case "resumed" where request.after != nil: state.failure = nil
+        case "resumed" where request.after != nil:
+            // The same place, signed anew. A gateway before 2.0 sends none.
+            request.after = (try? Wire.decode(String.self, at: "cursor", in: json)) ?? request.after
+            state.failure = nil
         case "end": request.after = nil; state.failure = "processStopped"
         case "error": state.failure = try Wire.decode(String.self, at: "code", in: json)
         default: break

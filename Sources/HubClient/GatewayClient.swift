@@ -11,7 +11,6 @@ public struct GatewayClient: Sendable {
     let connection: Connection
     let streams: Streams
     private let signals: SignalQueue
-    private let order = CommandOrder()
 
     /// Creates a client. It connects when it is first used.
     ///
@@ -47,9 +46,9 @@ public struct GatewayClient: Sendable {
     ///   - time: no attempt begins after this, or after the task is cancelled. One may take 15 seconds.
     ///   - waitsForLists: `false` returns with the answer, although the client's lists may not show the command yet.
     ///   - optimistic: what the client's lists show until they have the command. See ``LiveList/optimistic(_:)``.
-    ///   - ordered: whether it waits for the answers of the client's earlier ordered commands for this id. By default, a
-    ///     command is ordered if it has an optimistic update. If its time ends while it waits, it is not executed. It
-    ///     also goes after an `unknown` outcome, although that command may still run.
+    ///   - ordered: whether it runs after the client's earlier ordered commands for this kind and id. By default, a
+    ///     command is ordered if it has an optimistic update. If its time ends before a request has carried it, it is
+    ///     not executed. It also goes after an `unknown` outcome, although that command may still run.
     ///   - isolation: the caller's actor, on which the command takes its place in that order.
     /// - Throws: ``CallError``, which says whether the command was refused, did not run or may have run.
     @discardableResult
@@ -61,7 +60,7 @@ public struct GatewayClient: Sendable {
         guard let json = try? Wire.encode(input) else { throw .notExecuted(code: "unencodableArguments") }
         // Before the first suspension, after which a later call could overtake this one.
         let isOrdered = ordered ?? !optimistic.isEmpty
-        let place = isOrdered ? order.join(id) : nil
+        let place = isOrdered ? connection.order.join(command.name, id) : nil
         if isOrdered, place == nil { throw .notExecuted(code: "tooManyRequests") }
         let call = Wire.Call(name: command.name, id: id, key: UUID().uuidString)
         let reply = await streams.showing(call, waits: waitsForLists, optimistic: optimistic) { call in
@@ -78,9 +77,9 @@ public struct GatewayClient: Sendable {
     ///   - time: no attempt begins after this.
     ///   - waitsForLists: `false` returns with the answer, although the client's lists may not show the command yet.
     ///   - optimistic: what the client's lists show until they have the command. See ``LiveList/optimistic(_:)``.
-    ///   - ordered: whether it waits for the answers of the client's earlier ordered commands for this id. By default, a
-    ///     command is ordered if it has an optimistic update. If its time ends while it waits, it is not executed. It
-    ///     also goes after an `unknown` outcome, although that command may still run.
+    ///   - ordered: whether it runs after the client's earlier ordered commands for this kind and id. By default, a
+    ///     command is ordered if it has an optimistic update. If its time ends before a request has carried it, it is
+    ///     not executed. It also goes after an `unknown` outcome, although that command may still run.
     ///   - isolation: the caller's actor, on which the command takes its place in that order.
     /// - Throws: ``CallError``, which says whether the command was refused, did not run or may have run.
     @discardableResult
@@ -155,19 +154,21 @@ public struct GatewayClient: Sendable {
         signals.add(signal.name, id, value, failed: failed)
     }
 
-    /// Sends a command once those ahead of it have their answers. The next goes at its answer, before any list shows it.
+    /// Sends a command with or after those ahead of it. The next goes at its answer, before any list shows it.
     private func send(
         _ call: Wire.Call, _ input: Data, from place: CommandOrder.Place?, within time: Duration, hasUpdates: Bool
     ) async -> Reply {
-        defer { place.map(order.leave) }
-        var time = time
-        if let place {
-            guard let left = await place.wait(within: time) else { return Reply(Wire.Fault("waitingForCommand")) }
-            time = left
+        let attempted: @Sendable (Bool) async -> Void = { [key = call.key] mayRun in
+            if let key, hasUpdates { await streams.attempted(key, mayRun: mayRun) }
         }
-        let attempted: @Sendable (Bool) async -> Void = { mayRun in
-            if let key = call.key, hasUpdates { await streams.attempted(key, mayRun: mayRun) }
-        }
-        return await connection.perform(call, input: input, within: time, attempted: attempted)
+        guard let place else { return await connection.perform(call, input: input, within: time, attempted: attempted) }
+        defer { connection.order.leave(place) }
+        var waiting = CommandOrder.Waiting(call: call, input: input, deadline: .now + time, attempted: attempted)
+        waiting.call.user = connection.user
+        let (command, answer, mayGo) = await connection.order.wait(at: place, with: waiting)
+        return await connection.perform(
+            command.call, input: input,
+            Attempts(isInDoubt: command.isInDoubt, answer: answer ?? (mayGo ? nil : .waited)),
+            within: mayGo ? command.deadline - .now : .zero, at: place, attempted: attempted)
     }
 }

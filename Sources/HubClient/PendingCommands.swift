@@ -59,7 +59,7 @@ struct PendingCommands {
     }
 
     mutating func add(_ key: String, _ wanted: Update?) {
-        let update = commands.count < ClientLimits.pendingCommands ? wanted : nil
+        let update = commands.count { $0.stage != .shown } < ClientLimits.pendingCommands ? wanted : nil
         commands.append(Command(key: key, update: update))
         if update != nil { version += 1 }
     }

@@ -22,9 +22,33 @@ package enum Wire {
         package var born: Int64?
         /// The name of a client whose lists wait to show this command.
         package var lists: String?
+        /// The bodies of the commands to run after this one. The response has a line for each that the gateway has
+        /// tried.
+        package var next: [String]?
 
         func body(input: Data) throws -> Data {
             try Wire.encode(self).dropLast() + Data(#","input":"#.utf8) + input + Data("}".utf8)
+        }
+
+        /// Adds `next` to a body. It goes first, because the gateway knows a repeat by the bytes from the input on.
+        static func body(_ first: Data, next texts: [Data]) -> Data {
+            Data(#"{"next":["#.utf8) + Data(texts.joined(separator: ",".utf8)) + Data("],".utf8) + first.dropFirst()
+        }
+    }
+
+    /// The answer to `GET v1/time`. Up to 1.6, it has only `now`.
+    package struct Time: Codable, Sendable {
+        /// In milliseconds since 1970.
+        package var now: Int64
+        /// For each kind of process, the hashes of its commands' names. The names themselves may be private.
+        package var kinds: [[UInt32]]?
+        /// The most bytes of a request that commands of one kind share.
+        package var sharedBytes: Int?
+
+        package init(now: Int64, kinds: [[UInt32]]?, sharedBytes: Int?) {
+            self.now = now
+            self.kinds = kinds
+            self.sharedBytes = sharedBytes
         }
     }
 
@@ -162,6 +186,13 @@ package enum Wire {
             index = next
         }
         return Data(result)
+    }
+
+    /// The 32-bit FNV-1a hash.
+    package static func hash(_ bytes: [UInt8]) -> UInt32 {
+        var hash: UInt32 = 0x811C_9DC5
+        for byte in bytes { hash = (hash ^ UInt32(byte)) &* 0x0100_0193 }
+        return hash
     }
 
     /// Percent-encodes the bytes that are not `plain`. The percent sign itself must not be `plain`.

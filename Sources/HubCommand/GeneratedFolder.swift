@@ -13,7 +13,7 @@ package struct GeneratedFolder {
 
     package init(_ path: String, files: [String: String]) {
         self.path = path
-        self.files = files.sorted { $0.key < $1.key }.map { ($0.key, Self.normalized($0.value.utf8)) }
+        self.files = files.sorted { $0.key < $1.key }.map { ($0.key, Self.normalized($0.value)) }
     }
 
     package func staleFiles() throws(SchemaFault) -> [String] {
@@ -52,13 +52,11 @@ package struct GeneratedFolder {
             return .missing
         }
         guard attributes[.type] as? FileAttributeType == .typeRegular else { return .foreign }
-        let found = Self.normalized(try Data(contentsOf: url(of: name)))
+        let found = Self.normalized(TextDecoder.text(of: try Data(contentsOf: url(of: name))) ?? "")
         if found == wanted { return .current }
         return found.starts(with: wanted.prefix { $0 != UInt8(ascii: "\n") }) ? .outdated : .foreign
     }
 
-    /// Removes the byte order mark and the carriage returns that an editor or git may have added.
-    private static func normalized(_ bytes: some Collection<UInt8>) -> [UInt8] {
-        bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).filter { $0 != UInt8(ascii: "\r") }
-    }
+    /// Removes the carriage returns that an editor or git may have added.
+    private static func normalized(_ text: String) -> [UInt8] { text.utf8.filter { $0 != UInt8(ascii: "\r") } }
 }

@@ -16,11 +16,11 @@ extension NodeConfiguration {
         let authority = try authority(in: place)
         let defaults = ProgramDefaults.current
         return { hub in
-            hub.store = place?.makeStore() ?? hub.store ?? defaults.store(for: self)
+            hub.store = place?.makeStore() ?? hub.store ?? (hub.hasChosenMemory ? nil : defaults.store(for: self))
             if ownership != nil { hub.authority = authority }
             if let replicas { hub.redundancy = replicas == 1 ? SingleInstance.single : .replicated(replicas) }
             if let strategy { hub.partition = strategy }
-            if secret != nil, hub.store?.isShared == true, !hub.hasChosenPartition { hub.partition = .sharedStore }
+            if secret != nil, hub.store?.isShared == true, hub.chosenPartition == nil { hub.partition = .sharedStore }
         }
     }
 

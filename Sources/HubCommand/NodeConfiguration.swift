@@ -93,7 +93,7 @@ extension NodeConfiguration {
     }
 
     package static func parse(_ saved: Data) throws(Fault) -> NodeConfiguration {
-        let data = ThisProgram.text(ofSaved: saved).map { Data($0.utf8) } ?? saved
+        let data = TextDecoder.text(of: saved).map { Data($0.utf8) } ?? saved
         let value: Any
         do {
             value = try JSONSerialization.jsonObject(with: data, options: .fragmentsAllowed)

@@ -41,12 +41,13 @@ final class SharedEvents: Sendable {
 
 extension FeedWriter {
     func write<Kind: Publishing, Value: Encodable & Sendable>(
-        _ snapshot: @escaping @Sendable (Kind) async throws -> Value, of process: Kind, countedIn traffic: Traffic
-    ) async throws -> EventStream<Kind.Event> {
+        _ snapshot: @escaping @Sendable (Kind) async throws -> Value, of process: Kind, _ signature: CursorSignature,
+        countedIn traffic: Traffic
+    ) async throws -> (EventStream<Kind.Event>, ticket: String) {
         try await stream.snapshots.acquire()
         defer { stream.snapshots.release() }
         let fetch = try await traffic.beginFetch(inDebt: .wait)
-        let (results, source) = AsyncThrowingStream.makeStream(of: (EventStream<Kind.Event>, ByteBuffer).self)
+        let (results, source) = AsyncThrowingStream.makeStream(of: (EventStream<Kind.Event>, String, ByteBuffer).self)
         // The task outlives a stream that ends meanwhile, so that the user is still charged for the snapshot. The
         // call's deadline ends it.
         Task {
@@ -55,21 +56,25 @@ extension FeedWriter {
                 let first = try await withCallDeadline(GatewayLimits.requestTime) {
                     try await process.subscribe(snapshot)
                 }
+                let start = first.events.start ?? .start
+                let ticket = signature.ticket(from: start)
                 let chunk = try await traffic.spend(inDebt: .allow) {
-                    try event("snapshot", ["cursor": first.events.start, "value": first.value])
+                    try event("snapshot", ["cursor": "\(start)\(ticket)", "value": first.value])
                 } bytes: {
                     $0.readableBytes
                 }
-                source.yield((first.events, chunk))
+                source.yield((first.events, ticket, chunk))
             } catch {
                 source.finish(throwing: error)
             }
         }
-        guard let (events, chunk) = try await results.first(where: { _ in true }) else { throw CancellationError() }
+        guard let (events, ticket, chunk) = try await results.first(where: { _ in true }) else {
+            throw CancellationError()
+        }
         try await authorization?.check()
         stream.lag.end(index)
         await stream.send(chunk)
-        return events
+        return (events, ticket)
     }
 
     /// Writes events until they end, and signals beside them.
@@ -139,11 +144,13 @@ extension FeedWriter {
     }
 
     private func add(_ json: [UInt8], to buffer: inout ByteBuffer) {
-        // Insert the feed's index after the cursor. The keys are sorted and a cursor has no comma, so the first comma
-        // ends it.
-        let gap = json.firstIndex(of: UInt8(ascii: ",")) ?? 0
+        // Insert the feed's ticket at the end of the cursor, and its index after that. The keys are sorted and a cursor
+        // has no comma, so the first comma follows its closing quote.
+        let gap = json.firstIndex(of: UInt8(ascii: ",")) ?? 1
         buffer.writeStaticString("event: event\ndata: ")
-        buffer.writeBytes(json[..<gap])
+        buffer.writeBytes(json[..<(gap - 1)])
+        buffer.writeString(ticket)
+        buffer.writeStaticString("\"")
         buffer.writeString(indexField)
         buffer.writeBytes(json[gap...])
         buffer.writeStaticString("\n\n")

@@ -11,17 +11,28 @@ internal import Synchronization
 //
 // A new feed must have the rights that its user has now, and not those from when the stream was opened. So it runs as
 // the user of the change. If another node has the stream, the change goes there as a signal, which cannot carry a user.
-// That node makes the change only if the stream's user is the same in every property.
+// That node makes the change only if the program's `compareRights` says that the stream's user has the same rights.
 //
 // A client whose change is refused, or is not confirmed in time, opens a new stream instead.
 
 private struct PassedChange: Codable {
     let change: Wire.StreamChange
-    let fingerprint: UInt64
+    /// `nil` from a node of 1.6, which compares the `fingerprint`, and so refuses this one.
+    let rights: Data?
+    var fingerprint: UInt64 = 0
     let rounds: Bool
 }
 
 extension Gateway {
+    /// Lets a client change what it follows through any node. Without this, a change that reaches another node than
+    /// the stream's makes the client open a new stream.
+    ///
+    /// A new live value must have the rights that its user has now, and only you know what decides them.
+    ///
+    /// - Parameter rights: returns a text with everything in a user, apart from the id, that your `allow` closures and
+    ///   lists depend on, such as the sorted roles. It must be alike on all nodes. `nil` means a new stream.
+    public func compareRights(by rights: @escaping @Sendable (User) -> String?) { rightsText.withLock { $0 = rights } }
+
     func change(_ request: Request, from caller: Caller) async throws -> Response {
         let json = try await body(of: request)
         let change = try await caller.decode(json) {
@@ -51,9 +62,8 @@ extension Gateway {
                     guard let passed = try? Wire.decode(PassedChange.self, in: Data(signal.json)) else { continue }
                     var caller = caller
                     caller.rounds = passed.rounds
-                    make(
-                        passed.change, in: stream, as: passed.fingerprint == fingerprint(of: caller.user) ? caller : nil
-                    )
+                    let isSame = passed.rights != nil && passed.rights == rights(of: caller.user)
+                    make(passed.change, in: stream, as: isSame ? caller : nil)
                 }
             }
         }
@@ -73,34 +83,19 @@ extension Gateway {
     }
 
     private func passOn(_ change: Wire.StreamChange, of caller: Caller) throws(GatewayFault) {
-        guard let fingerprint = fingerprint(of: caller.user),
+        guard let rights = rights(of: caller.user),
             var signal = try? RawSignal(
-                checking: "change", PassedChange(change: change, fingerprint: fingerprint, rounds: caller.rounds))
+                checking: "change", PassedChange(change: change, rights: rights, rounds: caller.rounds))
         else { throw GatewayFault(.conflict, "otherNode") }
         signal.number = UInt64(change.number)
         hub.passOn(signal, of: Self.channel(ofStream: change.handle, caller))
     }
 
+    /// As bytes, because `==` on strings ignores the spelling.
+    private func rights(of user: User) -> Data? { rightsText.withLock(\.self)?(user).map { Data($0.utf8) } }
+
     /// The pseudo process id under which a stream's changes are signalled. No real process has this id.
     private static func channel(ofStream handle: String, _ caller: Caller) -> ChildID {
         ChildID("$hub.stream \(caller.account) \(handle)")
     }
-}
-
-/// A hash of all that a value stores, which is the same on every node. It is `nil` if the value holds an object or a
-/// closure, whose contents may change or cannot be seen.
-func fingerprint(of value: Any) -> UInt64? {
-    let mirror = Mirror(reflecting: value)
-    guard !(mirror.subjectType is AnyClass) else { return nil }
-    if mirror.children.isEmpty {
-        let text = String(reflecting: value)
-        return text == "(Function)" ? nil : XXHash64.hash(text)
-    }
-    var parts: [String] = []
-    for child in mirror.children {
-        guard let part = fingerprint(of: child.value) else { return nil }
-        parts.append("\(child.label ?? "") \(part)")
-    }
-    if mirror.displayStyle == .set || mirror.displayStyle == .dictionary { parts.sort() }
-    return XXHash64.hash("\(mirror.subjectType) \(parts)")
 }

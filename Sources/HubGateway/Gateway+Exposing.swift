@@ -73,6 +73,7 @@ extension Gateway.Processes {
                     }
                 }
             })
+        gateway.kinds.withLock { $0[command.name] = Kind.kind }
         gateway.describe(.command, command.name, [.input: Input.self, .output: Output.self, .refusal: Refusal.self])
     }
 
@@ -125,8 +126,8 @@ extension Gateway.Processes {
         try expose(read, allow: allow) { process, _, _ in try await run(process) }
     }
 
-    /// Lets clients follow a process. Whoever `allow` admits can read every event that the process still keeps,
-    /// its signals, and the output of its activities.
+    /// Lets clients follow a process. Whoever `allow` admits gets the events that follow their snapshot, the process's
+    /// signals, and the output of its activities.
     ///
     /// `snapshot` makes one call to the process. It does not run for a client that resumes. If the kind is
     /// `PresenceTracking`, whoever follows is present.
@@ -171,14 +172,19 @@ extension Gateway.Processes {
                 }
                 let events: EventStream<Kind.Event>
                 let listener = feed.client == nil ? nil : process.listenToSignals()
+                let signature = CursorSignature(
+                    secret: await gateway.hub.signingSecret(), account: caller.account, process: process.id)
+                let age = gateway.limits.streamTime + GatewayLimits.resumingTime
+                let cursor = feed.cursor.take().flatMap { signature.verified($0, notOlderThan: age) }
                 // Never resume from `.start`: that cursor would also match a process that was stopped and started
                 // again.
-                if let cursor = feed.cursor.take(), cursor != .start, try await isOfKind(process) {
+                if let cursor, cursor != .start, try await isOfKind(process) {
                     events = process.events(after: cursor).untilEdit
-                    try await feed.write("resumed")
+                    feed.ticket = signature.ticket(from: cursor)
+                    try await feed.write("resumed", ["cursor": "\(cursor)\(feed.ticket)"])
                 } else {
-                    events = try await stopwatch.time { [feed] in
-                        try await feed.write(snapshot, of: process, countedIn: caller.traffic.streams)
+                    (events, feed.ticket) = try await stopwatch.time { [feed] in
+                        try await feed.write(snapshot, of: process, signature, countedIn: caller.traffic.streams)
                     }
                 }
                 feed.meter?.record(.ok, in: .now - start, stopwatch)
@@ -199,6 +205,7 @@ extension Gateway.Processes {
         do {
             guard id.utf8.count <= gateway.limits.idBytes else { throw GatewayFault(.badRequest, "invalidName") }
             try ChildID(id).validate()
+            try id.checkComposed("the id")
             guard try await allow(caller.user, id) else { throw GatewayFault.forbidden }
             let process = try find(id)
             try gateway.quotas.withLock { try $0.admitID(process.id.hashValue, of: caller.account, at: .now) }

@@ -10,7 +10,7 @@ internal import Synchronization
 //
 // A client's lists show its own commands by the time that the commands return, although another node may stream them:
 //
-// 1. The gateway that answers a command sends a signal on the client's channel (`showInLists`).
+// 1. The gateway that answers a command sends a signal on the client's channel (`notice(of:)`).
 // 2. Each of the client's lists hears it, and builds and runs its query again.
 // 3. The list writes the result, and then a `shown` event with the command's key, for which the client waits.
 //
@@ -137,17 +137,17 @@ extension Gateway {
     }
 
     /// Tells the gateways that stream a client's lists that one of its commands has been answered.
-    ///
-    /// - Returns: whether the client has lists.
-    func showInLists(_ call: Wire.Call, of caller: Caller, answeredIn time: Duration) -> Bool {
+    typealias Notice = (signal: RawSignal, channel: ChildID)
+
+    /// Returns `nil` if the client has no lists.
+    func notice(of call: Wire.Call, from caller: Caller, answeredIn time: Duration) -> Notice? {
         let answered = UnshownCommands.Answered(
             name: call.name, microseconds: .init(clamping: time.wholeNanoseconds / 1_000))
         guard let client = call.lists, let key = call.key, key.isWord(atMost: GatewayLimits.keyBytes),
             var signal = try? RawSignal(checking: "done", answered)
-        else { return false }
+        else { return nil }
         signal.client = key
-        hub.passOn(signal, of: Self.channel(of: client, caller))
-        return true
+        return (signal, Self.channel(of: client, caller))
     }
 
     /// Starts measuring, for the metrics, how long the client's lists take to show a command.

@@ -121,7 +121,9 @@ struct FeedWriter: Sendable {
     let name: String
     let id: String
     /// Where the client wants to resume, until that has been tried.
-    var cursor: EventCursor?
+    var cursor: String?
+    /// What follows each cursor that this attempt writes. See ``CursorSignature``.
+    var ticket = ""
     /// The user's presence at the entity, which lasts across the feed's retries.
     var follower: Attendance.Follower?
     /// Set by each attempt before it writes a value.
@@ -136,7 +138,7 @@ struct FeedWriter: Sendable {
     init(_ feed: Wire.Feed, at index: Int, of stream: OpenStream) {
         name = feed.name
         id = feed.id
-        cursor = feed.after.flatMap { EventCursor($0) }
+        cursor = feed.after
         self.index = index
         self.stream = stream
         client = feed.signals

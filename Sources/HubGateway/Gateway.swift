@@ -13,7 +13,7 @@ internal import Synchronization
 /// Lets apps and web pages call and follow processes, through routes on your Hummingbird router.
 ///
 /// It serves only what you expose. Any node's gateway can serve any request. The text of a user's `id` must never
-/// change or pass to another user. It may have 140 bytes, of which those outside printable ASCII count thrice.
+/// change or pass to another user. It must be in Unicode's form NFC, and may have 140 bytes, of which those outside printable ASCII count thrice.
 ///
 /// Expose everything before the server starts, and the same names on all nodes of one release that serve one URL. While
 /// all members run one release, clients are told not to repeat a call whose name this gateway lacks.
@@ -55,6 +55,9 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         }
     }
 
+    /// What a rate limit counts. A `carried` command has come in the request of an earlier one.
+    enum Sort { case request, carried, signal }
+
     enum Endpoint: Sendable {
         /// Takes the request's body, and returns the response's.
         case call(@Sendable (Wire.Call, Data, Caller) async throws -> Data)
@@ -69,8 +72,12 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     let endpoints = Mutex<[String: Endpoint]>([:])
     /// Only exposed names have a meter, so that clients cannot create metrics.
     let meters = Mutex<[String: EndpointMeter]>([:])
+    /// The kind of process of each command, by its name.
+    let kinds = Mutex<[String: ProcessKind]>([:])
     let attendance = Attendance()
     let quotas: Mutex<Quotas<OpenStream>>
+    /// See ``compareRights(by:)``.
+    let rightsText = Mutex<(@Sendable (User) -> String?)?>(nil)
     private let exposure = Mutex(Exposure())
     private let groups = Mutex<[GroupLimit<User>]>([])
     private let logRate = Throttle(rate: GatewayLimits.logLinesPerSecond, burst: GatewayLimits.logLinesPerSecond)
@@ -107,7 +114,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
                 // Require a valid token. A client stamps its command with this time, and a command that is stamped
                 // while its user is signed out could expire without having run.
                 guard try await authenticate(request, context) != nil else { throw GatewayFault.unauthorized }
-                return Response(json: try Wire.encode(["now": Int64(Date().timeIntervalSince1970 * 1_000)]))
+                return Response(json: try Wire.encode(self.time))
             } catch {
                 return self.report(GatewayFault(preparing: error), to: context.logger).response
             }
@@ -116,10 +123,14 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
             routes.post(RouterPath(name)) { request, context -> Response in
                 do {
                     let arrived = ContinuousClock.now
-                    let user = try await authenticate(request, context)
-                    var caller = try self.admit(user, since: arrived, isSignal: name == "signal", context.logger)
-                    caller.rounds = request.uri.query != nil && request.uri.queryParameters["numbers"] == "rounded"
-                    return try await serve(request, caller)
+                    let header: @Sendable (String) -> String? = { HTTPField.Name($0).flatMap { request.headers[$0] } }
+                    return try await withTrace(in: header, isTrusted: false) {
+                        let user = try await authenticate(request, context)
+                        var caller = try self.admit(
+                            user, since: arrived, as: name == "signal" ? .signal : .request, context.logger)
+                        caller.rounds = request.uri.query != nil && request.uri.queryParameters["numbers"] == "rounded"
+                        return try await serve(request, caller)
+                    }
                 } catch {
                     return self.report(GatewayFault(preparing: error), to: context.logger).response
                 }
@@ -158,22 +169,30 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     private static func account(of id: String) -> String { Wire.escape(id) { $0.isVisible && $0 != UInt8(ascii: "%") } }
 
     /// Checks that the user is authenticated and within the rate limits, and returns the request's `Caller`.
-    private func admit(_ user: User?, since arrived: ContinuousClock.Instant, isSignal: Bool, _ logger: Logger) throws
-        -> Caller
+    func admit(_ user: User?, since arrived: ContinuousClock.Instant, as sort: Sort, _ logger: Logger) throws -> Caller
     {
         guard let user else { throw GatewayFault.unauthorized }
         exposure.withLock { $0.served() }
         let account = Self.account(of: user.id.description)
-        guard account.isWord(atMost: GatewayLimits.userBytes) else {
+        do {
+            guard account.isWord(atMost: GatewayLimits.userBytes) else {
+                throw HubError(.invalidName, "a user's id is empty or too long", outcome: .notExecuted)
+            }
+            try user.id.description.checkComposed("a user's id")
+        } catch {
             var fault = GatewayFault.forbidden
-            fault.cause = HubError(.invalidName, "a user's id is empty or too long", outcome: .notExecuted)
+            fault.cause = error
             throw fault
         }
         let traffic = try quotas.withLock {
-            try isSignal ? $0.admitSignal(of: account, at: .now) : $0.admitRequest(of: account, at: .now)
+            switch sort {
+            case .request: try $0.admitRequest(of: account, at: .now)
+            case .carried: try $0.admitCarried(of: account, at: .now)
+            case .signal: try $0.admitSignal(of: account, at: .now)
+            }
             return $0.traffic(of: account)
         }
-        guard !traffic.requests.isExhausted, isSignal || groupsAdmit(user, isRetry: false) else {
+        guard !traffic.requests.isExhausted, sort == .signal || groupsAdmit(user, isRetry: false) else {
             throw GatewayFault.tooMany
         }
         return Caller(user: user, account: account, logger: logger, traffic: traffic, arrived: arrived)
@@ -188,27 +207,8 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         groups.withLock(\.self).allSatisfy { $0.admits(user, isRetry: isRetry, at: .now) }
     }
 
-    private func call(_ request: Request, from caller: Caller) async throws -> Response {
-        let json = try await body(of: request)
-        let call = try GatewayFault.bad.unless { try Wire.decode(Wire.Call.self, in: json) }
-        try check(call.user, is: caller)
-        let meter = meters.withLock { $0[call.name] }
-        do {
-            guard case .call(let run) = endpoints.withLock({ $0[call.name] }) else { throw refusal(ofUnknown: call) }
-            let answer = try await run(call, json, caller)
-            let time = caller.arrived.duration(to: .now)
-            let awaitsLists = showInLists(call, of: caller, answeredIn: time)
-            meter?.record(.ok, in: time, caller.stopwatch, awaitsLists: awaitsLists)
-            return Response(answer: answer, countedIn: caller.traffic.requests, limits: limits)
-        } catch {
-            let fault = GatewayFault(calling: error)
-            meter?.record(fault.result, in: .now - caller.arrived, caller.stopwatch)
-            return report(fault, of: call.name, to: caller.logger).response
-        }
-    }
-
     /// Refuses a call whose name is not exposed, and tells its client to stop if no member has the name either.
-    private func refusal(ofUnknown call: Wire.Call) -> GatewayFault {
+    func refusal(ofUnknown call: Wire.Call) -> GatewayFault {
         // Up to 1.4, an app's outbox gives up a command that it is told not to repeat. One that has been waiting for
         // its name goes on waiting.
         let hasWaited = call.age > GatewayLimits.waitingCommand

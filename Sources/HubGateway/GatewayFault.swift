@@ -120,8 +120,8 @@ struct GatewayFault: Error {
             return
         case let error as HubError:
             self.init(error)
-            // No `cause`, so nothing is logged here: the overloaded node logs its refusals once.
-            if error.code == .overloaded, error.outcome == .notExecuted { return }
+            // No `cause`, so nothing is logged here: the host logs an overload or a process's failures once.
+            if [.overloaded, .backingOff, .gaveUp].contains(error.code), error.outcome == .notExecuted { return }
         case is RemoteError: self = .thrown
         case is CancellationError: self.init(.serviceUnavailable, "cancelled", .unknown, retry: true)
         default: self.init(.internalServerError, "internalFault", .unknown)
@@ -140,7 +140,7 @@ struct GatewayFault: Error {
         case (_, .executed), (.keyReused, _): wire.outcome = .executed
         case (.expired, _), (.trapped, .unknown), (.unsavableState, .unknown): wire.outcome = .unknown
         case (_, .unknown): wire.outcome = .unknown; wire.retry = true
-        case (.quarantined, _): break
+        case (.quarantined, _), (.gaveUp, _): break
         case (.unknownMethod, _), (.unknownKind, _), (.stale, _), (.processStopped, _): wire.retry = true
         case (.rolledBack, _), (.deadlock, _): wire.retry = true
         default: wire.retry = status.kind == .serverError
@@ -150,7 +150,7 @@ struct GatewayFault: Error {
     /// Cached, because an overloaded node sends this response very often.
     private static let overloadedJSON = overloaded.json
 
-    private var json: Data {
+    var json: Data {
         var fields: [String: any Encodable] = ["code": wire.code, "outcome": wire.outcome, "retry": wire.retry]
         fields["name"] = mistake?.name
         fields["property"] = mistake?.property

@@ -11,7 +11,10 @@ public struct GatewayLimits: Sendable {
     /// The size of a list's input, as JSON.
     public var listInputBytes = 4 << 10
     /// The rate of one user's calls, new streams and retries of live values. Five seconds' worth may come at once.
-    public var requestsPerSecond = GatewayLimits.usualRequests
+    ///
+    /// Each command of a shared request counts. Unless you set it, it is 20, and 60 more commands a second may travel
+    /// in the requests of others, which is enough for a slider.
+    public var requestsPerSecond = GatewayLimits.usualRequests { didSet { carriedPerSecond = 0 } }
     /// The traffic of one user's requests, and again of their streams. Five seconds' worth may come at once.
     ///
     /// Beyond it, requests are refused and streams wait. JSON that is slow to read or write counts as 20 KiB for each
@@ -45,6 +48,10 @@ public struct GatewayLimits: Sendable {
     /// It gets the user that `authenticate` returned for the stream. `Hub.reauthorize(user:)` runs both again at once.
     public var allowTime = Duration.seconds(30)
 
+    /// The later commands of one user's shared requests that do not count as requests.
+    var carriedPerSecond = 60.0
+    /// A shared request begins no command after this, so that its client gets the answers in time.
+    var sharedTime = Duration.seconds(1)
     var heartbeat = Duration.seconds(10)
     /// A feed that has waited this long to write tells its client that it is behind.
     var lag = Limits.listLag
@@ -114,6 +121,8 @@ public struct GatewayLimits: Sendable {
     static let outputSettling = Duration.seconds(2)
     /// The timeout for a request's body to arrive, and separately for its call.
     static let requestTime = Duration.seconds(10)
+    /// How long after its stream's `streamTime` a cursor still resumes. Later, its client gets a snapshot.
+    static let resumingTime = Duration.seconds(300)
     /// The changes that may wait for a stream. A client sends one at a time.
     static let waitingChanges = 2
     /// These three and their separators fit the 255 bytes of an idempotency key.

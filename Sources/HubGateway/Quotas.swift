@@ -8,6 +8,7 @@ internal import ProcessHub
 struct Quotas<Stream: Identifiable> {
     private struct Account {
         var requests: TokenBucket
+        var carried: TokenBucket
         var signals: TokenBucket
         var newIDs: TokenBucket
         /// Hashes of the processes and lists that the user addressed recently, the most recent last.
@@ -45,6 +46,12 @@ struct Quotas<Stream: Identifiable> {
         guard accounts[user]?.requests.admits(isSpare: isRetry, at: now) == true else { throw .tooMany }
     }
 
+    /// Counts a later command of a shared request. Beyond the allowance for those, it counts as a request.
+    mutating func admitCarried(of user: String, at now: ContinuousClock.Instant) throws(GatewayFault) {
+        if limits.carriedPerSecond > 0, accounts[user]?.carried.admits(at: now) == true { return }
+        try admitRequest(of: user, at: now)
+    }
+
     func traffic(of user: String) -> UserTraffic { accounts[user]?.traffic ?? UserTraffic(limits) }
 
     mutating func admitSignal(of user: String, at now: ContinuousClock.Instant) throws(GatewayFault) {
@@ -66,7 +73,8 @@ struct Quotas<Stream: Identifiable> {
             guard accounts.count < limits.users else { throw .overloaded }
             let bucket = { TokenBucket(rate: $0, burst: max(1, $0 * GatewayLimits.burstSeconds)) }
             accounts[user] = Account(
-                requests: bucket(limits.requestsPerSecond), signals: bucket(limits.signalsPerSecond),
+                requests: bucket(limits.requestsPerSecond), carried: bucket(limits.carriedPerSecond),
+                signals: bucket(limits.signalsPerSecond),
                 newIDs: TokenBucket(rate: limits.newIDsPerSecond, burst: GatewayLimits.newIDBurst),
                 traffic: UserTraffic(limits), seen: now)
         }

@@ -61,8 +61,25 @@
  * @property {Optimistic} [optimistic] By the name of a list, a pure function that gets a value of the list and its
  *     input, and returns the value with the command's effect. Lists that are followed now show that at once, until
  *     their result has the command or the call fails. While the command may be running, they hold back new results.
- * @property {boolean} [ordered] Whether a command waits for the answers of the earlier ordered commands for its id. By
+ * @property {boolean} [ordered] Whether a command runs after the earlier ordered commands for its kind and id. By
  *     default, it does if it has an optimistic update.
+ */
+
+/**
+ * A call that has not ended.
+ * @typedef {object} Sending
+ * @property {Call} call
+ * @property {number} end No attempt begins after this time.
+ * @property {AbortSignal} [signal]
+ * @property {Attempts} attempts
+ * @property {(mayRun: boolean) => void} attempted Gets true before an attempt leaves, and false if none has run.
+ * @property {Reply} [answer] What the request of an earlier command has brought. It stands for the next attempt.
+ */
+
+/**
+ * An ordered command. `name` is a hash. `first` is aborted when no command is ahead, and `request` when the request
+ * that carries the command has ended.
+ * @typedef {Sending & { name: number, first: AbortController, isWaiting: boolean, request?: AbortController }} Turn
  */
 
 /**
@@ -90,8 +107,8 @@ const limits = {
 };
 /** A stream that has not confirmed a change of its feeds after so long is reopened. */
 const changeTime = 2e3;
-/** How many ordered `commands` one id may have, and the `code` of one that ends while it waits. */
-const ordering = { commands: 1000, code: "waitingForCommand" };
+/** How many ordered `commands` one id may have, and how many are `shared` by one request. */
+const ordering = { commands: 1000, shared: 32 };
 /** How long a command that is answered waits for the client's lists. */
 const listTime = 1e3;
 /**
@@ -109,6 +126,7 @@ const patience = { tick: 250, ask: 2, oust: 5 };
  */
 const queued = { time: 3e3, code: "waitingForConnection" };
 const unsent = { error: { code: "unreachable", outcome: "notExecuted", retry: true } };
+const waited = { error: { code: "waitingForCommand", outcome: "notExecuted", retry: false } };
 const lost = { error: { code: "unreachable", outcome: "unknown", retry: true } };
 const unauthorized = { error: { code: "unauthorized", outcome: "notExecuted", retry: false } };
 
@@ -147,7 +165,6 @@ export function connect(url, options = {}) {
     /** @type {Stream[]} */
     const streams = [];
     const queue = new SignalQueue(connection);
-    const order = new CommandOrder();
 
     function streamWithRoom() {
         const stream = streams.find(({ feeds }) => feeds.length < limits.feeds) || new Stream(connection);
@@ -167,15 +184,14 @@ export function connect(url, options = {}) {
             /** @param {(pending: PendingCommands) => void} step */
             const inLists = (step) => lists.forEach((list) => list.change(step));
             const optimistic = how.optimistic || {};
-            const { ordered = Object.values(optimistic).some(Boolean), within = limits.call, signal } = how;
+            const { ordered = Object.values(optimistic).some(Boolean) } = how;
             const call = withCopiedInput({ name, id, input, key, lists: lists.length > 0 ? queue.client : undefined });
-            /** @param {number} time */
-            const send = (time) => connection.perform(call, { within: time, signal }, (mayRun) => {
-                inLists((pending) => pending.attempted(key, mayRun));
-            });
+            const command = sending(call, how, (mayRun) => inLists((pending) => pending.attempted(key, mayRun)));
+            /** @param {Sending} turn */
+            const send = (turn) => connection.perform(turn);
             try {
                 for (const list of lists) list.expect(key, optimistic);
-                const answer = ordered ? order.run(call, within, signal, send) : send(within);
+                const answer = ordered ? connection.order.run(command, send) : send(command);
                 // Draws the lists only now, because a handler may make the next call.
                 inLists(() => {});
                 const result = await answer;
@@ -191,7 +207,9 @@ export function connect(url, options = {}) {
          * Asks a process, and repeats the request as for a command.
          * @param {string} name @param {string} id @param {unknown} [input] @param {CallOptions} [how]
          */
-        read: async (name, id, input = {}, how = {}) => connection.perform(withCopiedInput({ name, id, input }), how),
+        async read(name, id, input = {}, how = {}) {
+            return connection.perform(sending(withCopiedInput({ name, id, input }), how, () => {}));
+        },
 
         /**
          * Sends a signal to the other followers of a process. Nobody has to await it, because it never rejects.
@@ -239,41 +257,142 @@ function withCopiedInput(call) {
     }
 }
 
+/** @param {Call} call @param {CallOptions} how @param {Sending["attempted"]} attempted @returns {Sending} */
+function sending(call, { within = limits.call, signal }, attempted) {
+    return { call, end: Date.now() + within, signal, attempts: new Attempts(), attempted };
+}
+
 /** @param {Call} call @param {string} code */
 function notExecuted({ name }, code) {
     return Object.assign(new CallError("notExecuted", code), { call: name });
 }
 
-/** Lets a client's ordered commands for one id leave one at a time, in the order of the calls. */
+/**
+ * Lets a client's ordered commands for one process run in the order of the calls. CommandOrder.swift is the same class.
+ *
+ * Only the first command makes requests. If the gateway has announced that, they carry the waiting commands too. Each
+ * of those finds its answer in its turn, or makes its own requests once it is the first.
+ */
 class CommandOrder {
     constructor() {
-        /** @type {Map<string, Set<AbortController>>} By id. A place is aborted when no command is ahead of it. */
+        /** @type {Map<string, Set<Turn>>} By id. */
         this.queues = new Map();
+        /** @type {Map<number, number>} By the hash of a command's name, a number for its kind of process. */
+        this.kinds = new Map();
+        this.sharedBytes = 0;
+    }
+
+    /** @param {{ kinds?: number[][], sharedBytes?: number }} time A gateway up to release 1.6 announces neither. */
+    learn({ kinds = [], sharedBytes = 0 }) {
+        this.kinds = new Map();
+        kinds.forEach((names, kind) => names.forEach((name) => this.kinds.set(name, kind)));
+        this.sharedBytes = sharedBytes;
+        this.queues.forEach((queue) => this.release(queue));
     }
 
     /**
      * Only the first command may go, so one that gives up waiting lets none overtake.
-     * @param {Call} call @param {number} within @param {AbortSignal | undefined} signal
-     * @param {(time: number) => Promise<any>} send Gets the time that is left.
+     * @param {Sending} command @param {(turn: Turn) => Promise<any>} send
      */
-    async run(call, within, signal, send) {
+    async run(command, send) {
+        const { call, signal } = command;
         const queue = this.queues.get(call.id) || new Set();
         if (queue.size >= ordering.commands) throw notExecuted(call, "tooManyRequests");
-        const place = new AbortController();
-        this.queues.set(call.id, queue.add(place));
+        /** @type {Turn} */
+        const turn = { ...command, name: hash(utf8(`${call.name}`)), first: new AbortController(), isWaiting: false };
+        this.queues.set(call.id, queue.add(turn));
+        this.release(queue);
         try {
-            if (queue.size === 1) return await send(within);
-            const end = Date.now() + within;
-            const first = new Promise((resolve) => place.signal.addEventListener("abort", resolve));
-            // A longer timer would fire at once.
-            const isFirst = await limited(Math.min(within, 2 ** 31 - 1), signal, () => first).catch(() => false);
-            if (!isFirst || Date.now() > end) throw notExecuted(call, ordering.code);
-            return await send(end - Date.now());
+            if (!turn.first.signal.aborted) await this.wait(turn, signal);
+            return await send(turn);
         } finally {
-            queue.delete(place);
-            const [next] = queue;
-            if (next) next.abort();
-            else this.queues.delete(call.id);
+            queue.delete(turn);
+            this.release(queue);
+            if (queue.size === 0) this.queues.delete(call.id);
+        }
+    }
+
+    /**
+     * Waits for the commands ahead, and for a request that carries this one.
+     * @param {Turn} turn @param {AbortSignal | undefined} signal
+     */
+    async wait(turn, signal) {
+        /** @param {AbortController} event @param {number} time A longer one than this would end at once. */
+        const until = (event, time) => limited(Math.min(time, 2 ** 31 - 1), signal, () => {
+            return new Promise((resolve) => event.signal.addEventListener("abort", resolve));
+        }).then(() => true, () => false);
+        turn.isWaiting = true;
+        const isFirst = await until(turn.first, turn.end - Date.now());
+        turn.isWaiting = false;
+        if (turn.request) await until(turn.request, Infinity);
+        if (turn.request) turn.attempts.isInDoubt = true;
+        if (isFirst && !turn.request && Date.now() <= turn.end) return;
+        turn.answer = turn.answer || waited;
+        turn.end = 0;
+    }
+
+    /**
+     * Chooses the commands that a request of the first one carries, with their bodies. They must be given to `answer`.
+     * @param {Sending} first @param {(call: Call) => string} body
+     * @param {number | undefined} now The gateway's time. Without it, no command can leave for the first time.
+     */
+    carry(first, body, now) {
+        /** @type {{ turn: Turn, text: string }[]} */
+        const carried = [];
+        const queue = [...this.queues.get(first.call.id) || []];
+        const index = queue.findIndex((turn) => turn === first);
+        const kind = index < 0 ? undefined : this.kinds.get(queue[index].name);
+        if (kind === undefined) return carried;
+        let bytes = utf8(`"next":[],${body(first.call)}`).length;
+        for (const turn of queue.slice(index + 1)) {
+            const own = this.kinds.get(turn.name);
+            if (own !== undefined && own !== kind) continue;
+            const { born = now } = turn.call;
+            const isFree = turn.isWaiting && !turn.first.signal.aborted && !turn.answer && Date.now() <= turn.end;
+            if (carried.length + 1 === ordering.shared || own !== kind || !isFree || born === undefined) break;
+            const text = body({ ...turn.call, born });
+            bytes += utf8(JSON.stringify(text)).length + 1;
+            if (bytes > this.sharedBytes) break;
+            turn.call.born = born;
+            turn.request = new AbortController();
+            carried.push({ turn, text });
+        }
+        return carried;
+    }
+
+    /**
+     * Gives the carried commands their answers, and returns that of the first command.
+     * @param {Turn[]} carried @param {Reply[]} replies At least one. The gateway has not run the commands beyond them.
+     */
+    answer(carried, replies) {
+        const known = replies.includes(lost) ? replies.slice(0, replies.indexOf(lost)) : replies;
+        carried.forEach((turn, index) => {
+            const answer = known[index + 1];
+            // Only a request of its own can get a command's token renewed.
+            if (answer && !(answer.error && answer.error.code === "unauthorized")) turn.answer = answer;
+            if (!answer && known !== replies) turn.attempts.isInDoubt = true;
+            if (turn.request) turn.request.abort();
+            turn.request = undefined;
+            if (!turn.answer && !turn.attempts.isInDoubt) turn.attempted(false);
+        });
+        const { error } = replies[0];
+        if (!error || error.code !== "tooLarge" || error.outcome !== "notExecuted") return replies[0];
+        // Another gateway may take less than the one that we have asked.
+        this.sharedBytes = 0;
+        return unsent;
+    }
+
+    /**
+     * Lets each command go that has none of its kind ahead. A command of an unknown kind may be of any.
+     * @param {Set<Turn>} queue
+     */
+    release(queue) {
+        const ahead = new Set();
+        for (const { name, first } of queue) {
+            const kind = this.kinds.get(name);
+            if (ahead.size === 0 || (kind !== undefined && !ahead.has(kind))) first.abort();
+            if (kind === undefined) return;
+            ahead.add(kind);
         }
     }
 }
@@ -329,7 +448,8 @@ class PendingCommands {
 
     /** @param {string} key @param {Pending["update"]} wanted */
     add(key, wanted) {
-        const update = this.commands.size < pendingLimits.commands ? wanted : undefined;
+        const lacking = [...this.commands.values()].filter(({ stage }) => stage !== "shown");
+        const update = lacking.length < pendingLimits.commands ? wanted : undefined;
         this.commands.set(key, { stage: "unsent", update, isUnclear: false, ticks: 0 });
         if (update) this.version += 1;
     }
@@ -559,7 +679,7 @@ class SignalQueue {
     add(signal) {
         return new Promise((end) => {
             const json = JSON.stringify(signal, withDatesAsNumbers);
-            const bytes = new TextEncoder().encode(json).length;
+            const bytes = utf8(json).length;
             // The gateway has the exact limit. This one keeps a signal from spoiling its batch.
             if (bytes > 2 * signalLimits.bytes) return end("tooLarge");
             this.waiting.push({ json, bytes, end });
@@ -679,6 +799,7 @@ class Connection {
         /** False once a difference has not fitted, so that whatever has spoilt it does not end each stream. */
         this.takesDifferences = true;
         this.clock = { now: 0, wall: -Infinity, steady: 0 };
+        this.order = new CommandOrder();
     }
 
     /** Renews once for all who wait, because a refresh token may be good for one use. */
@@ -707,12 +828,15 @@ class Connection {
         return share && typeof document !== "undefined" && typeof BroadcastChannel !== "undefined";
     }
 
+    /** @param {object} body */
+    json(body) { return JSON.stringify({ ...body, user: this.options.user }); }
+
     /** @param {string} path @param {object | undefined} body @param {Token} token @param {AbortSignal} signal */
     async send(path, body, token, signal) {
         /** @type {Record<string, string>} */
         const headers = body ? { "Content-Type": "application/json" } : {};
         if (token.text) headers.Authorization = `Bearer ${token.text}`;
-        const json = body && JSON.stringify({ ...body, user: this.options.user });
+        const json = body && this.json(body);
         // A number of this size may have been rounded. Only the gateway knows whether it stands for an integer.
         const query = json && /\d{16}|\de\+/.test(json) ? "?numbers=rounded" : "";
         const response = await (this.options.fetch || fetch)(`${this.url}/v1/${path}${query}`, {
@@ -722,15 +846,12 @@ class Connection {
         return response;
     }
 
-    /**
-     * @param {Call} call @param {CallOptions} options @returns {Promise<any>}
-     * @param {(mayRun: boolean) => void} attempted Gets true before an attempt leaves, and false if none has run.
-     */
-    async perform(call, { within = limits.call, signal }, attempted = () => {}) {
-        const [attempts, end] = [new Attempts(), Date.now() + within];
-        for (let failures = 0; ; failures += 1) {
+    /** @param {Sending} command @returns {Promise<any>} */
+    async perform(command) {
+        const { call, end, signal, attempts, attempted } = command;
+        for (let failures = 0, { answer } = command; ; failures += 1, answer = undefined) {
             /** @type {Reply} */
-            const { error, result } = await this.attempt(call, attempted, signal).catch(() => unsent);
+            const { error, result } = answer || await this.attempt(command).catch(() => unsent);
             if (!error) return result;
             // The next command asks the time first, so it is not in doubt if we are offline.
             if (error.outcome === "unknown" || error.code === "tooEarly") this.clock.wall = -Infinity;
@@ -746,9 +867,10 @@ class Connection {
 
     /**
      * Rejects only if nothing was sent.
-     * @param {Call} call @param {(mayRun: boolean) => void} attempted @param {AbortSignal} [outer]
+     * @param {Sending} command
      */
-    async attempt(call, attempted, outer) {
+    async attempt(command) {
+        const { call, attempted, signal: outer } = command;
         const token = await limited(limits.attempt, outer, () => this.token());
         if (call.key && call.born === undefined) {
             const born = await limited(limits.attempt, outer, (signal) => this.now(token, signal));
@@ -756,8 +878,26 @@ class Connection {
             call.born = born;
         }
         attempted(true);
-        return limited(limits.attempt, outer, (signal) => this.send("call", call, token, signal).then(reply))
-            .catch(() => lost);
+        const carried = this.order.carry(command, (one) => this.json(one), this.knownTime);
+        if (carried.length === 0) {
+            return limited(limits.attempt, outer, (signal) => this.send("call", call, token, signal).then(reply))
+                .catch(() => lost);
+        }
+        const turns = carried.map(({ turn }) => turn);
+        for (const turn of turns) turn.attempted(true);
+        // `next` goes first, because the gateway knows a repeat by the bytes from the input on.
+        const body = { next: carried.map(({ text }) => text), ...call };
+        const replies = await limited(limits.attempt, outer, (signal) => {
+            return this.send("call", body, token, signal).then(replyLines);
+        }).catch(() => [lost]);
+        return this.order.answer(turns, replies);
+    }
+
+    get knownTime() {
+        const age = performance.now() - this.clock.steady;
+        // The steady clock may stop while the device sleeps, and the other may be set.
+        const isSound = Math.abs(Date.now() - this.clock.wall - age) < 1e3;
+        return isSound && age < limits.clock ? Math.floor(this.clock.now + age) : undefined;
     }
 
     /**
@@ -765,15 +905,14 @@ class Connection {
      * @param {Token} token @param {AbortSignal} signal
      */
     async now(token, signal) {
-        const age = performance.now() - this.clock.steady;
-        // The steady clock may stop while the device sleeps, and the other may be set.
-        const isSound = Math.abs(Date.now() - this.clock.wall - age) < 1e3;
-        if (isSound && age < limits.clock) return Math.floor(this.clock.now + age);
+        const known = this.knownTime;
+        if (known !== undefined) return known;
         const response = await this.send("time", undefined, token, signal);
         if (response.status === 401) return null;
-        const { now } = await response.json();
-        if (!Number.isSafeInteger(now)) throw new Error("not a gateway");
-        this.clock = { now, wall: Date.now(), steady: performance.now() };
+        const time = await response.json();
+        if (!Number.isSafeInteger(time.now)) throw new Error("not a gateway");
+        this.order.learn(time);
+        this.clock = { now: time.now, wall: Date.now(), steady: performance.now() };
         return this.clock.now;
     }
 }
@@ -1172,6 +1311,7 @@ class Pipe {
     take(place, name, data) {
         if (place) {
             if (["snapshot", "event", "end"].includes(name)) place.feed.after = data.cursor;
+            if (name === "resumed" && data.cursor) place.feed.after = data.cursor;
             this.party.pass(place, name, data);
         } else if (name === "opened") {
             this.handle = data.handle;
@@ -1196,7 +1336,10 @@ function take(feed, name, { cursor, value, code }) {
         // Another snapshot would be no better, and asking for it interrupts the other feeds.
         return isTaken || name === "snapshot";
     }
-    if (name === "resumed" && feed.after) tell(feed, null);
+    if (name === "resumed" && feed.after) {
+        feed.after = cursor || feed.after;
+        tell(feed, null);
+    }
     if (name === "error") tell(feed, code);
     if (name === "end") {
         feed.after = undefined;
@@ -1260,19 +1403,33 @@ async function* withWholeResults(events, places, connection) {
  */
 function applyDifference(old, { parts, check }) {
     if (!Array.isArray(parts)) return undefined;
-    const encoder = new TextEncoder();
     const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-    const bytes = encoder.encode(old);
+    const bytes = utf8(old);
     let whole = "";
-    let hash = 0x811c9dc5;
+    let sum = hash([]);
     for (const { from, count, text } of parts) {
-        for (const piece of [bytes.subarray(from, from + count), encoder.encode(text)]) {
-            for (const byte of piece) hash = Math.imul(hash ^ byte, 0x01000193);
+        for (const piece of [bytes.subarray(from, from + count), utf8(text)]) {
+            sum = hash(piece, sum);
             whole += decoder.decode(piece);
         }
         if (whole.length > limits.line) return undefined;
     }
-    return hash >>> 0 === check ? whole : undefined;
+    return sum === check ? whole : undefined;
+}
+
+/**
+ * The 32-bit FNV-1a hash.
+ * @param {Iterable<number>} bytes @param {number} start That of the bytes before these.
+ */
+function hash(bytes, start = 0x811c9dc5) {
+    let sum = start;
+    for (const byte of bytes) sum = Math.imul(sum ^ byte, 0x01000193);
+    return sum >>> 0;
+}
+
+/** @param {string} text */
+function utf8(text) {
+    return new TextEncoder().encode(text);
 }
 
 /**
@@ -1304,9 +1461,21 @@ async function* messages(body, heard) {
  * @param {Response} response @returns {Promise<Reply>}
  */
 async function reply(response) {
-    if (response.status === 401) return unauthorized;
-    const { outcome, result, error } = await response.json();
-    if (response.status === 200 && outcome === "executed") return { result };
+    return response.status === 401 ? unauthorized : replyIn(await response.json(), response.status);
+}
+
+/**
+ * Reads the response to a shared request, which has a line for each command that the gateway has tried.
+ * @param {Response} response @returns {Promise<Reply[]>}
+ */
+async function replyLines(response) {
+    if (response.status !== 200) return [await reply(response)];
+    return (await response.text()).trim().split("\n").map((line) => replyIn(JSON.parse(line), 200));
+}
+
+/** @param {{ outcome?: string } & Reply} json @param {number} status @returns {Reply} */
+function replyIn({ outcome, result, error }, status) {
+    if (status === 200 && outcome === "executed") return { result };
     const isFault = error && typeof error.code === "string" && typeof error.retry === "boolean";
     return isFault && ["notExecuted", "unknown", "executed"].includes(error.outcome) ? { error } : lost;
 }

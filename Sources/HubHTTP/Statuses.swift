@@ -14,7 +14,7 @@ extension HubError.Code {
             .unsavableState:
             .unprocessableContent
         case .overloaded, .partitioned, .nodeNotRunning, .nodeStopped, .noOwner, .cancelled, .connectionLost,
-            .notStored, .trapped, .quarantined:
+            .notStored, .trapped, .quarantined, .backingOff, .gaveUp:
             .serviceUnavailable
         case .deadlineExceeded: .gatewayTimeout
         case .internalFault: .internalServerError

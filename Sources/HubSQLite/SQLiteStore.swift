@@ -18,8 +18,18 @@
     public struct SQLiteStore: HubStore {
         private let database: any DatabaseWriter
 
-        /// Opens or creates the database file.
+        /// Opens or creates the database file, which only its owner can read. To let a group read it too, give the file
+        /// the mode 0640.
         public init(_ path: String) throws {
+            // SQLite gives its other files the mode of this one. Closing a file that it has open would drop its locks.
+            let made = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+            if made >= 0 { close(made) }
+            for file in [path, path + "-wal", path + "-shm"] {
+                var status = stat()
+                if stat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mode & 0o007 != 0 {
+                    chmod(file, 0o600)
+                }
+            }
             let pool = try DatabasePool(path: path)
             // Otherwise a power failure may lose the last writes. On macOS, only `fullfsync` flushes the drive's cache.
             try pool.writeWithoutTransaction { try $0.execute(sql: "pragma synchronous = full; pragma fullfsync = on") }

@@ -140,7 +140,7 @@ extension TestCluster {
     private func addHub(to node: TestNode, _ configure: Configure) throws {
         var settings: HubConfiguration?
         let hub = try Hub(options.hub, on: node.node) { hub in
-            hub.store = stores.store(of: node.name)
+            hub.store = stores.store(of: node.name) ?? .memory
             hub.formerMembersTime = TestTiming.formerMembersTime
             try configure(&hub, node.name)
             hub.store = hub.store?.faulty(by: stores, for: node.access)

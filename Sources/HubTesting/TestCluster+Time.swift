@@ -12,7 +12,9 @@ extension TestCluster {
     /// loop that sleeps for an hour runs 24 times in a day. At each stop, the woken code runs until it ends or sleeps
     /// on the clock again. If it does neither within half a second, the clock moves on without it.
     ///
-    /// Deadlines, backoffs and failure detection keep real time, so advancing fails no call and kills no node.
+    /// The wait before a failed process restarts ends by this clock or in real time, whichever comes first. The clock
+    /// stops for that up to 100 times. Deadlines and failure detection keep real time, so advancing fails no call and
+    /// kills no node.
     ///
     /// - Throws: `HubError` if `time` is negative, or would pass the year 2250.
     public func advance(by time: Duration) async throws {
@@ -25,15 +27,63 @@ extension TestCluster {
         try await untilAtRest()
         try await untilNothingIsOwed()
         try await untilAtRest()
+        var failures = 0
+        var restartStops = 0
         while true {
             _ = try await runTimers()
             let idle = try await putIdleProcessesToSleep()
-            let next = [idle, try await runTimers(), self.time.nextDeadline].compactMap(\.self).min()
+            let timer = try await runTimers()
+            // The first restart is immediate, so a second failure may follow at the same instant.
+            for _ in 0..<2 where failures != failuresSeen {
+                failures = failuresSeen
+                try await untilRestarted()
+            }
+            let restart = restartStops < TestTiming.restartStops ? nextRestarts(until: end) : nil
+            let next = [idle, timer, restart, self.time.nextDeadline].compactMap(\.self).min()
             if clock.now >= end, next.map({ $0 > end }) ?? true { break }
-            if self.time.move(to: min(next ?? end, end)) { try await waitForStrayTasks() }
+            if move(to: min(next ?? end, end)) { try await waitForStrayTasks() }
+            if let restart, restart <= clock.now {
+                restartStops += 1
+                try await untilRestarted()
+            }
             try await untilAtRest()
         }
+        for hub in live.filter({ $0.phase == .running }).flatMap(\.node.hubs) { await hub.lookForChanges() }
         try await untilNothingIsOwed()
+    }
+
+    private var failuresSeen: Int { live.flatMap(\.node.hubs).reduce(0) { $0 + $1.failuresSeen } }
+
+    /// The running hubs of the nodes on which a process has failed.
+    private var troubledHubs: [Hub] {
+        live.filter { $0.phase == .running }.flatMap(\.node.hubs).filter { $0.failuresSeen > 0 }
+    }
+
+    /// When to stop for the next restarts. Waits that differ only by their jitter share one stop.
+    private func nextRestarts(until end: HubClock.Instant) -> HubClock.Instant? {
+        let waits = troubledHubs.flatMap(\.backoffs).filter { $0 <= clock.now.duration(to: end) }
+        guard let shortest = waits.min() else { return nil }
+        return waits.filter { $0 <= shortest * 2 }.max().map(clock.now.advanced(by:))
+    }
+
+    /// Moves the clock, and the backoffs with it. No process fails or restarts by the new time before both have moved.
+    ///
+    /// - Returns: whether it has woken a task that no process started.
+    private func move(to instant: HubClock.Instant) -> Bool {
+        let hubs = troubledHubs
+        for hub in hubs { hub.clockAdvances(by: max(.zero, clock.now.duration(to: instant))) }
+        defer { if !hubs.isEmpty { for hub in live.flatMap(\.node.hubs) { hub.clockAdvanced() } } }
+        return time.move(to: instant)
+    }
+
+    /// Waits until each process that has failed runs again, or waits for its next try.
+    private func untilRestarted() async throws {
+        var poller = Poller()
+        while poller.waited < TestTiming.rest, troubledHubs.contains(where: \.mayBeRestarting) {
+            try await poller.pause()
+        }
+        try await untilNothingIsOwed(sweeps: false)
+        try await untilAtRest()
     }
 
     /// Runs the timers that are due on all running nodes, and the work that follows from them.

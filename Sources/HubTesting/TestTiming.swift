@@ -17,6 +17,8 @@ enum TestTiming {
     static let blockedStep: Duration = .seconds(2)
     /// How many times the cluster wakes the sleeping processes that are due, and how much the pause grows each time.
     static let sweeps = (count: 8, pause: Duration.milliseconds(50))
+    /// How often one `advance` stops for restarts. A process that always fails would need 2 880 stops for a day.
+    static let restartStops = 100
     /// The default of `HubConfiguration.formerMembersTime`.
     static let formerMembersTime: Duration = .seconds(5)
     /// How long code may run without sleeping on the clock before `advance` goes on without it.

@@ -49,6 +49,7 @@ extension TestCluster {
     @discardableResult
     public func join(_ process: some HubProcess, as id: String) async throws -> TestUser {
         try ChildID(id).validate()
+        try id.checkComposed("a user's id")
         var user = TestUser(id: id, process: process)
         let report = PresenceReport(gateway: user.gateway, following: [id])
         try await user.tell(report)

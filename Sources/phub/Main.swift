@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
+internal import Foundation
 internal import HubCommand
 internal import ProcessHub
 internal import DemoCommands
@@ -54,6 +55,7 @@ struct Phub: AsyncParsableCommand {
             }
             var command = try await asyncParseAsRoot()
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
+            if fflush(nil) != 0 { Screen.failToPrint() }
         } catch {
             let code = exitCode(for: error)
             guard CommandLine.arguments.prefix(while: { $0 != "--" }).contains("--json"), !code.isSuccess,

@@ -11,15 +11,19 @@ struct CommandOrderTests {
     /// A client whose calls are answered when the test says so.
     private struct Desk {
         let calls = Shared<[(input: String, source: ResponseParts.Continuation)]>([])
+        let carried = Shared(0)
         let client: GatewayClient
 
-        init() {
-            let transport: Transport = { [calls] path, body, _ in
+        init(kinds: [[String]]? = nil) {
+            let hashes = kinds?.map { $0.map { Wire.hash(Array($0.utf8)) } }
+            let time = (try? Wire.encode(Wire.Time(now: 1_000, kinds: hashes, sharedBytes: 9_000))) ?? Data()
+            let transport: Transport = { [calls, carried] path, body, _ in
                 ResponseParts { source in
                     if let body, let input = try? Wire.decode(String.self, at: "input", in: body) {
+                        carried.change { $0 = (try? Wire.decode([String].self, at: "next", in: body))?.count ?? 0 }
                         calls.change { $0.append((input, source)) }
                     } else if path == "time" {
-                        Self.write(#"{"now":1000}"#, to: source)
+                        Self.write(String(decoding: time, as: UTF8.self), to: source)
                     } else {
                         source.yield(.status(200))
                         source.yield(.data(Data("event: snapshot\ndata: \(Self.result)\n\n".utf8)))
@@ -95,12 +99,51 @@ struct CommandOrderTests {
         #expect(try await [first[0].value, last.value] == [1, 1])
     }
 
+    @Test("commands for another kind with the same id do not wait, unless their kind is unknown") @MainActor
+    func kinds() async throws {
+        let desk = Desk(kinds: [["cart"], ["profile"]])
+        let calls = [("cart", "stuck"), ("profile", "free"), ("new", "unknown")].map { name, input in
+            let command = Command<String, Int, Never>(name)
+            return Task { try await desk.client.call(command, "ada", input, within: .seconds(3_600), ordered: true) }
+        }
+        try await desk.answer("free")
+        #expect(try await calls[1].value == 1 && Set(desk.sent) == ["stuck", "free"])
+        for input in ["stuck", "unknown"] { try await desk.answer(input) }
+        for call in calls { _ = try await call.value }
+    }
+
+    @Test(
+        "a carried command without an answer goes again, and is in doubt only after a loss", arguments: [false, true])
+    @MainActor func carried(isLost: Bool) async throws {
+        let desk = Desk(kinds: [["add"]])
+        let calls = ["a", "b"].map { input in
+            Task { try await desk.client.call(API.add, "a", input, within: .seconds(3_600), ordered: true) }
+        }
+        var tries = 1
+        while true {
+            try await eventually { desk.sent.count >= tries }
+            if desk.carried.value == 1 { break }
+            try await desk.answer("a", #"{"error":{"code":"stale","outcome":"notExecuted","retry":true}}"#)
+            tries += 1
+        }
+        if isLost {
+            try await desk.answer("a", "<html>\n</html>")
+            try await eventually { desk.sent.count > tries }
+        }
+        // A gateway of 1.6 answers only the first.
+        try await desk.answer("a")
+        try await desk.answer("b", #"{"error":{"code":"forbidden","outcome":"notExecuted","retry":false}}"#)
+        let end: CallError<Refused> = isLost ? .unknown(code: "forbidden") : .notExecuted(code: "forbidden")
+        await #expect(throws: end) { try await calls[1].value }
+        #expect(try await calls[0].value == 1)
+    }
+
     @Test("the queue of an id has a limit")
     func limit() throws {
         let order = CommandOrder()
-        let places = (0...ClientLimits.queuedCommands).compactMap { _ in order.join("a") }
-        #expect(places.count == ClientLimits.queuedCommands && order.join("b") != nil)
+        let places = (0...ClientLimits.queuedCommands).compactMap { _ in order.join("add", "a") }
+        #expect(places.count == ClientLimits.queuedCommands && order.join("add", "b") != nil)
         order.leave(places[1])
-        #expect(order.join("a") != nil)
+        #expect(order.join("add", "a") != nil)
     }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Distributed
 import Foundation
 import HubTesting
 import Hummingbird
@@ -34,6 +35,7 @@ struct GatewayTests {
             .cancelled, .connectionLost, .deadlineExceeded, .deadlock, .internalFault, .noOwner, .nodeNotRunning,
             .nodeStopped, .notStored, .overloaded, .partitioned, .processStopped, .rolledBack, .stale, .trapped,
             .unknownKind, .unknownMethod,
+            .backingOff,
         ]
         for code in HubError.Code.all {
             let fault = GatewayFault(calling: HubError(code, "", outcome: .notExecuted))
@@ -41,6 +43,37 @@ struct GatewayTests {
         }
         let cause = HubError(.deadlineExceeded, "", outcome: .notExecuted)
         #expect(GatewayFault(calling: HubError(.startFailed, "", outcome: .notExecuted, cause: cause)).wire.retry)
+    }
+
+    distributed actor Broken: HubProcess {
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        distributed func look() -> String { "" }
+        func run() async throws { throw Pad.Secret() }
+    }
+
+    @Test("a client may repeat a call that meets a backoff, but not one to a process that has given up")
+    func backoff() async throws {
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [Broken.self]
+            ($0.restarts.shortestWait, $0.restarts.longestWait) = (.seconds(1_000), .seconds(1_000))
+            ($0.restarts.giveUpAfter, $0.restarts.window) = (3, .seconds(86_400))
+        } body: { cluster in
+            let (router, hub) = (Router(), cluster.hub)
+            let gateway = Gateway<Person>(hub, on: router) { _, _ in Person(id: "ada") }
+            let broken = gateway.processes { try hub.process(ChildID($0), as: Broken.self) }
+            try broken.expose(API.look, allow: { _, _ in true }, run: { try await $0.look() })
+            try await hub.start(Broken.self, id: "b")
+            try await Site.serve(router) { url in
+                let site = Site(cluster: cluster, gateway: gateway, url: url, banned: Shared([]))
+                let look = "{'name':'look','id':'b','input':{}}"
+                try await eventually { hub.knownChild("b")?.failures == 2 }
+                #expect(try await site.post(look) == fault(503, "backingOff", retry: true))
+                try await cluster.advance(by: .seconds(1_000))
+                try await eventually { hub.knownChild("b")?.hasGivenUp == true }
+                #expect(try await site.post(look) == fault(503, "gaveUp"))
+            }
+        }
     }
 
     @Test("a call that was undone has not run, and one that went back with others may have")

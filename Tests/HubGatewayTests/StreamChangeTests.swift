@@ -12,12 +12,13 @@ import Testing
 
 @Suite("Changing the feeds of a stream", .live)
 struct StreamChangeTests {
-    private struct Member: Identifiable {
+    private struct Member: Identifiable, CustomReflectable {
         let id = "ada"
         let role: String
+        var customMirror: Mirror { Mirror(self, children: ["id": id]) }
     }
 
-    enum Route: CaseIterable { case sameNode, otherNode, nowhere }
+    enum Route: CaseIterable { case sameNode, otherNode, otherNodeWithoutComparing, nowhere }
 
     /// Two nodes with a gateway each. Streams go to the first.
     private struct Pair {
@@ -32,6 +33,7 @@ struct StreamChangeTests {
             } body: { cluster in
                 let ports = cluster.nodes.map { _ in Shared(0) }
                 let servers = try zip(cluster.nodes, ports).map { try server(cluster.hub(on: $0), port: $1) }
+                for server in servers where route == .otherNode { server.gateway.compareRights { $0.role } }
                 let tasks = servers.map { server in Task { try await server.run() } }
                 defer { for task in tasks { task.cancel() } }
                 try await eventually { ports.allSatisfy { $0.value != 0 } }
@@ -41,7 +43,7 @@ struct StreamChangeTests {
                 let transport: Transport = { [streams] path, body, token in
                     if path == "stream" { streams.change { $0 += 1 } }
                     if path == "change", route == .nowhere { return ResponseParts { _ in } }
-                    return sessions[path == "change" && route == .otherNode ? 1 : 0].send(path, body, token)
+                    return sessions[path == "change" && route != .sameNode ? 1 : 0].send(path, body, token)
                 }
                 try await body(GatewayClient(user: "ada", transport: transport) { nil })
             }
@@ -100,6 +102,7 @@ struct StreamChangeTests {
     @Test("a change runs once, only for the stream's user, and never beyond the stream's limit")
     func requests() async throws {
         try await Site.run { site throws in
+            site.gateway.compareRights { _ in "" }
             let text = Shared("")
             let body = Data(#"{"changes":true,"follow":[{"name":"text","id":"a"}]}"#.utf8)
             let reading = Task {
@@ -126,23 +129,5 @@ struct StreamChangeTests {
             #expect(events == ["opened", "snapshot", "unchanged", "changed", "snapshot", "event"])
             #expect(text.value.contains(#""index":1,"value":"x""#))
         }
-    }
-
-    @Test("a fingerprint covers all that a value stores, and an object or a closure has none")
-    func fingerprints() {
-        struct Redacted: CustomStringConvertible, CustomDebugStringConvertible {
-            var roles: Set<Int>
-            var since: Date?
-            var description: String { "" }
-            var debugDescription: String { "" }
-        }
-        let roles = Array(0..<50)
-        let values = [
-            Redacted(roles: Set(roles)), Redacted(roles: Set(roles.reversed())), Redacted(roles: []),
-            Redacted(roles: [], since: .distantPast), Redacted(roles: [], since: .distantPast + 0.5),
-        ]
-        let all = values.compactMap { fingerprint(of: $0) }
-        #expect(all.count == 5 && all[0] == all[1] && Set(all).count == 4)
-        #expect(fingerprint(of: ("ada", [Shared(1)])) == nil && fingerprint(of: ("ada", { 1 })) == nil)
     }
 }

@@ -120,6 +120,7 @@ struct Site: Sendable {
             let hub = isOnHost ? try cluster.hub(on: cluster.nodes[0]) : cluster.hub
             let gateway = Gateway<Person>(hub, on: router, limits: limits) { request, _ in
                 if request.headers[.authorization] == "Bearer broken" { throw Pad.Secret() }
+                if request.headers[.authorization] == "Bearer decomposed" { return Person(id: "Jose\u{301}") }
                 return request.headers[.authorization].map { Person(id: String($0.dropFirst(7))) }
             }
             try expose(hub, through: gateway) { user, _ in !banned.value.contains(user.id) }

@@ -191,7 +191,8 @@ struct TrafficTests {
                 try await eventually { step.value == 2 }
                 return try await pad.text
             }
-            let writing = Task { _ = try await feed.write(snapshot, of: pad, countedIn: traffic) }
+            let signature = CursorSignature(secret: [1], account: "ada", process: pad.id)
+            let writing = Task { _ = try await feed.write(snapshot, of: pad, signature, countedIn: traffic) }
             try await eventually { step.value == 1 }
             writing.cancel()
             await #expect(throws: CancellationError.self) { try await writing.value }

@@ -297,6 +297,91 @@ test("ordered commands for an id leave one at a time, each at the answer of the 
     site.stop();
 });
 
+/** A client whose gateway has the kinds of "a" and of "b", and answers with the lines that the test gives. */
+function withKinds(sharedBytes = 9000) {
+    const requests = [];
+    const fetch = async (url, { body }) => {
+        if (url.endsWith("time")) return Response.json({ now: 1000, kinds: [[0xe40c292c], [0xe70c2de5]], sharedBytes });
+        return new Promise((resolve) => requests.push({ body, resolve }));
+    };
+    const hub = connect("/hub", { fetch, user: "ada" });
+    const call = (input, name = "a", how = {}) => hub.call(name, "id", input, { ordered: true, ...how })
+        .catch(({ outcome, code }) => `${outcome} ${code}`);
+    const next = async (inputs) => {
+        while (requests.length === 0) await sleep(2);
+        const { body, resolve } = requests.shift();
+        const { next: texts = [], ...first } = JSON.parse(body);
+        const bodies = [JSON.stringify(first), ...texts];
+        assert.deepEqual(bodies.map((text) => JSON.parse(text).input), inputs);
+        const line = (answer) => typeof answer === "number" ? `{"outcome":"executed","result":${answer}}` : answer;
+        return { bodies, answer: (...lines) => resolve(new Response(lines.map(line).join("\n"))) };
+    };
+    return { call, next };
+}
+const fault = (code, outcome, retry = false) => JSON.stringify({ error: { code, outcome, retry } });
+const range = (from, to) => Array.from({ length: to - from }, (_, index) => from + index);
+
+test("up to 32 waiting commands share a request, and those without an answer go again, unchanged", async () => {
+    const { call, next } = withKinds();
+    const calls = range(0, 36).map((input) => call(input));
+    const first = await next(range(0, 32));
+    // A gateway of 1.6 answers only the first.
+    first.answer(0);
+    const second = await next(range(1, 33));
+    assert.deepEqual(second.bodies.slice(0, 31), first.bodies.slice(1));
+    second.answer(1, fault("tooManyRequests", "notExecuted", true));
+    (await next(range(2, 34))).answer(2, fault("trapped", "unknown"));
+    // After an unknown outcome, a command that has never left asks for the time first.
+    for (const inputs of [range(4, 34), range(34, 36)]) (await next(inputs)).answer(...inputs);
+    assert.deepEqual(await Promise.all(calls), [0, 1, 2, "unknown trapped", ...range(4, 36)]);
+});
+
+test("a carried command is in doubt if its request is lost, or it is aborted meanwhile", async () => {
+    const { call, next } = withKinds();
+    const [early, late] = [new AbortController(), new AbortController()];
+    const calls = [call(0), call(1, "a", { signal: early.signal }), call(2, "a", { signal: late.signal }), call(3)];
+    const first = await next([0, 1, 2, 3]);
+    early.abort();
+    await calls[1];
+    first.answer("<html>");
+    await sleep(2);
+    late.abort();
+    (await next([0, 3])).answer(0, fault("forbidden", "notExecuted"));
+    const doubt = "unknown waitingForCommand";
+    assert.deepEqual(await Promise.all(calls), [0, doubt, doubt, "unknown forbidden"]);
+});
+
+test("a shared request keeps to the gateway's size, and one that is too large all the same fails no command", async () => {
+    const { call, next } = withKinds(1000);
+    const calls = [0, 1, "x".repeat(900)].map((input) => call(input));
+    (await next([0, 1])).answer(fault("tooLarge", "notExecuted"));
+    for (const input of [0, 1, "x".repeat(900)]) (await next([input])).answer(7);
+    assert.deepEqual(await Promise.all(calls), [7, 7, 7]);
+});
+
+test("commands for another kind with the same id do not wait, unless their kind is unknown", async () => {
+    const { call, next } = withKinds();
+    const calls = [call(0), call(1, "b"), call(2), call(3, "new"), call(4, "b")];
+    const stuck = await next([0, 2]);
+    (await next([1])).answer(1);
+    assert.equal(await calls[1], 1);
+    stuck.answer(0, 2);
+    for (const input of [3, 4]) (await next([input])).answer(input);
+    assert.deepEqual(await Promise.all(calls), range(0, 5));
+});
+
+test("a long drag keeps its updates while the list holds back its results", () => {
+    const machine = new PendingCommands();
+    machine.received("0");
+    for (const step of range(1, 600)) {
+        machine.add(`${step}`, () => step);
+        machine.attempted(`${step}`, true);
+        machine.received(`${step - 1}`);
+        machine.shown([`${step - 1}`], false);
+        assert.equal(machine.value, step);
+    }
+});
+
 test("a call that a list's handler makes comes after the one that has drawn the list", async () => {
     const site = await withCards();
     const stop = site.hub.list("more", {}, {

@@ -52,6 +52,25 @@
             #expect(try ConnectionString(address).options["password"] != "a")
         }
 
+        @Test("off loopback, TLS is verified unless an sslmode is named")
+        func defaultMode() throws {
+            let far = [
+                "postgresql://db/d", "host=localhost,db", "host=localhost hostaddr=192.0.2.1",
+                "host=a,db hostaddr=::1,",
+            ]
+            let near = [
+                "postgresql:///d", "postgresql://[::1],127.0.0.1,localhost/d", "host=/run,@x",
+                "host=db hostaddr=127.0.0.1",
+            ]
+            for address in far + near + ["disable", "prefer", "require"].map({ "host=db sslmode=\($0)" }) {
+                let isVerified = try ConnectionString(address).tls.settings.contains {
+                    $0 == ("sslmode", "verify-full")
+                }
+                #expect(isVerified == far.contains(address), "\(address)")
+            }
+            #expect(try ConnectionString("host=db sslrootcert=ca.pem").tls.settings.contains { $0.1 == "ca.pem" })
+        }
+
         @Test("an error keeps a host that was found, and loses what may be a password")
         func redaction() {
             let options = AddressOptions(["host": "db,lost", "port": "5433", "user": "user", "dbname": "shop"])

@@ -139,12 +139,15 @@
             #expect(text.contains("version 99"))
         }
 
-        @Test("tables that were dropped are created again", .live)
+        @Test("tables that were dropped are created again, but not by a node that has used them", .live)
         func dropped() async throws {
             let database = try await TestDatabase()
-            _ = try await PostgresStore.postgres(database.address).write([Self.state("x", 1)])
+            let running = PostgresStore.postgres(database.address)
+            _ = try await running.write([Self.state("x", 1)])
             let tables = ["records", "owners", "leases", "floors", "schema"].map { "process_hub_\($0)" }
             try await database.execute("drop table \(tables.joined(separator: ", ")) cascade")
+            _ = await failure { try await running.states(of: "h", after: nil, limit: 9) }
+            #expect(await failure { try await running.states(of: "h", after: nil, limit: 9) }.contains("are gone"))
             let (store, record) = (PostgresStore.postgres(database.address), Self.state("y", 1))
             _ = try await store.write([record])
             #expect(try await store.states(of: "h", after: nil, limit: 9) == [record])

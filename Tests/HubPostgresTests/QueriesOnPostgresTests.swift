@@ -63,6 +63,34 @@
             """
         }
 
+        @Test("a page is in order although its large states change while it is read", .live)
+        func changingLargeStates() async throws {
+            let database = try await TestDatabase()
+            try await withTestCluster(nodes: 1) { [address = database.address] in
+                $0.processes = [OldParcel.self]
+                $0.store = .postgres(address)
+            } body: { cluster in
+                let hub = cluster.hub
+                let stops = Array(repeating: 1, count: 2 * Limits.readInWriteBytes)
+                try await withThrowingTaskGroup(of: Void.self) { group in
+                    for writer in 0..<3 {
+                        group.addTask {
+                            for round in 0..<20 {
+                                let parcel = Parcel(city: "\((round * 7 + writer * 3) % 10)", stops: stops)
+                                try await hub[OldParcel.self, "\(writer)"].put(parcel)
+                            }
+                        }
+                    }
+                    for _ in 0..<20 {
+                        let page = try await hub.query(OldParcel.self).sorted(by: \.city).states()
+                        let cities = page.items.map(\.state.city)
+                        #expect(cities == cities.sorted())
+                    }
+                    try await group.waitForAll()
+                }
+            }
+        }
+
         @Test("values with their own equality are no gaps, and the entries of 1.2 do not decide them", .live)
         func ownEquality() async throws {
             let database = try await TestDatabase()

@@ -25,6 +25,20 @@
             #expect(try await store.children(of: "h", after: nil, limit: 9).map(\.key.child) == ["back", "x", "y"])
         }
 
+        @Test("only their owner can read the files, also those of an earlier release", arguments: [nil, 0o644, 0o640])
+        func modes(before: Int?) throws {
+            let path = FileManager.default.temporaryDirectory.appending(path: "\(UUID().uuidString).sqlite").path
+            let files = [path, path + "-wal", path + "-shm"]
+            defer { for file in files { try? FileManager.default.removeItem(atPath: file) } }
+            if let before {
+                _ = FileManager.default.createFile(atPath: path, contents: nil, attributes: [.posixPermissions: before])
+            }
+            let modes = try withExtendedLifetime(SQLiteStore(path)) {
+                try files.map { try FileManager.default.attributesOfItem(atPath: $0)[.posixPermissions] as? Int }
+            }
+            #expect(Set(modes) == [before == 0o640 ? 0o640 : 0o600])
+        }
+
         @Test("the store satisfies the store contract and keeps its records when reopened")
         func rules() async throws {
             let path = FileManager.default.temporaryDirectory.appending(path: "\(UUID().uuidString).sqlite").path

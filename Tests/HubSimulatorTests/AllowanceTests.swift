@@ -14,7 +14,7 @@ struct AllowanceTests {
             "unsaved call", "divergence", "no copy", "few nodes", "forks", "stop", "erased keys", "rollback", "overlap",
             "failed start", "old result", "kept child", "forgotten stop", "wrong clock", "close epochs", "queued move",
             "flapping", "detection", "no quorum", "no authority", "reset", "stranger", "slow caller", "ended call",
-            "expiry", "repeated transaction", "saved answer", "moved stop", "slow commit", "no node",
+            "backoff", "expiry", "repeated transaction", "saved answer", "moved stop", "slow commit", "no node",
             "leave in a fault",
         ]
         let promises = try SimulationFiles.text(of: "../PROMISES.md").split(separator: "\n\n")

@@ -124,6 +124,7 @@ struct InstanceStateTests {
             var stage = Stage(isHidden: seed % 3 == 0, isConcurrent: seed % 5 == 0)
             stage.facts.copies = chance.pick([.none, .atIntervals, .synchronous])
             (stage.facts.hasSystemState, stage.facts.hearsRole) = (chance.below(2) == 0, chance.below(2) == 0)
+            stage.facts.keepsStateAfterFailure = seed % 4 != 0
             for number in 1...UInt64(40) { stage.step(number, &chance) }
             stage.post(.nodeLeaves)
             if stage.life.phase == .making { stage.settle(steps: 1) }
@@ -242,6 +243,25 @@ struct InstanceStateTests {
         stage.post(.suspend)
         stage.post(.resume)
         #expect(stage.life.body == .over)
+    }
+
+    @Test("a move serves calls while its body is overdue, and never starts that again", arguments: [false, true])
+    func overdueBody(isRetried: Bool) {
+        var stage = Stage()
+        stage.settle(steps: 1)
+        let seal = InstanceEvent.seal(SealOrder(instance: stage.id, retention: .seconds(5)))
+        stage.post(seal)
+        stage.passTime()
+        #expect(stage.now == Instant.zero.advanced(by: .seconds(1)) && stage.life.mailbox.isOpen)
+        if isRetried {
+            stage.passTime()
+            #expect(stage.reports == [.notSealed(stage.id, .bodyRuns)])
+            stage.post(seal)
+            #expect(stage.life.mailbox.isOpen)
+        }
+        stage.settle()
+        #expect(stage.reports.last == .sealed(stage.id, Stage.state) && stage.life.body == .due)
+        #expect(stage.checker.faults == [])
     }
 
     @Test("the end of one pause does not open a mailbox that another holds")

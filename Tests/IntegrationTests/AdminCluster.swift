@@ -36,6 +36,7 @@ struct AdminCluster: Sendable {
                 if hubs.isEmpty { try node.serveAdmin(AdminConfiguration(directory: town.directory)) }
                 let hub = try Hub("demo", on: node) {
                     $0.processes = DemoKinds.all
+                    $0.store = .memory
                     configure(&$0)
                 }
                 hubs.append(hub)

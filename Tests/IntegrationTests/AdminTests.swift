@@ -101,7 +101,9 @@ struct AdminTests {
             #expect(try await ask(.GET, "/v1/processes/\(id)/why").contains(#""reason":"hashed""#))
             let nodes = try await client.ask(NodesAnswer.self, .GET, ["v1", "nodes"]).nodes
             #expect(nodes.map(\.name) == ["a"] && nodes.first?.kinds == ["counter": 1])
-            let restarted = try await client.ask(ChangeAnswer.self, .POST, ["v1", "processes", "a/b <b>", "restart"])
+            let restart = ["v1", "processes", "a/b <b>", "restart"]
+            #expect(try await client.ask(ChangeAnswer.self, .POST, restart).startsOver == false)
+            let restarted = try await client.ask(ChangeAnswer.self, .POST, restart, query: ["fresh": "true"])
             #expect(restarted.words("c", "runs again").hasPrefix("c runs again on a; its state starts over"))
             #expect(try await ask(.DELETE, "/v1/processes/\(id)").contains("executed"))
             #expect(try await send(target, .GET, "/v1/processes/\(id)").0 == 404)

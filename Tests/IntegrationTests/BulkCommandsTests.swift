@@ -97,7 +97,7 @@ struct BulkCommandsTests {
             #expect(try await hub.importEntity(Case.self, "2", state: .init(tenant: "other")))
 
             let next = try await cluster.phub("erase", "Case", "tenant=acme", "--json")
-            #expect(next.output.hasSuffix("those too\n" + #"{"erased":0,"finished":1}"# + "\n"))
+            #expect(next.output.hasSuffix(#"{"erased":0,"finished":1}"# + "\n"))
             #expect(try await hub.history(of: Case.self, "1").entries.isEmpty)
             #expect(try await hub.history(of: Case.self, "2").entries.map(\.after?.tenant) == ["other"])
             #expect(try await hub.query(Case.self).keys().items == ["2", "3"])

@@ -36,11 +36,13 @@ struct FailedSendsTests {
         }
 
         distributed func take(_ note: String) async throws {
-            if isJammed, note == "long" { try await Task.sleep(for: .seconds(600)) }
+            if isJammed, note == "long" {
+                do { try await Task.sleep(for: .seconds(600)) } catch { throw RetryLater(after: .zero) }
+            }
             notes.append(note)
         }
 
-        distributed func refuse() throws { throw Jam() }
+        distributed func refuse() throws { throw RetryLater(after: .zero, reason: Jam().description) }
 
         distributed func order(from other: Desk) async throws {
             try await send(to: other) { try await $0.refuse() }

@@ -24,7 +24,7 @@ struct NodeServicesTests {
     @Test("a service finishes its calls after its node was asked to leave")
     func finishes() async throws {
         let node = Node(name: "a")
-        let hub = try Hub("h", on: node) { $0.processes = [Tally.self] }
+        let hub = try Hub("h", on: node) { ($0.processes, $0.store) = ([Tally.self], .memory) }
         try await confirmation { finished in
             let server = Work {
                 _ = try await hub[Tally.self, "t"].add()
@@ -40,7 +40,7 @@ struct NodeServicesTests {
     @Test("a call that the node's start would wait for fails at once, and one from a task of its own waits")
     func tooEarly() async throws {
         let node = Node(name: "a", callDeadline: .seconds(120))
-        let hub = try Hub("h", on: node) { $0.processes = [Tally.self] }
+        let hub = try Hub("h", on: node) { ($0.processes, $0.store) = ([Tally.self], .memory) }
         let later = await node.beforeRunning {
             let errors = [
                 await #expect(throws: HubError.self) { try await hub[Tally.self, "t"].add() },

@@ -181,6 +181,32 @@ struct OverviewTests {
         }
     }
 
+    @Test("a process that has moved is counted once, and the tools show that it has given up")
+    func givingUp() async throws {
+        try await AdminCluster.run(["a", "b"]) {
+            $0.processes.append(Fragile.self)
+            $0.restarts.giveUpAfter = 2
+        } _: { cluster in
+            let hub = cluster.hubs[0]
+            let fragile = try await hub.start(Fragile.self, id: "f")
+            for (node, failures) in [("a" as NodeName, 1), ("b", 1), ("b", 2)] {
+                try await hub.move("f", to: node)
+                try? await fragile.hit()
+                try await ask(until: { $0.failure?.node == node.rawValue && $0.failure?.count == failures }) {
+                    try await cluster.client.ask(ShownProcess.self, .GET, ["v1", "processes", "f"])
+                }
+            }
+            let sick = try await ask(until: { $0.failing.first?.hasGivenUp == true }) { try await overview(cluster) }
+            #expect(sick.failingCount == 1 && sick.events.contains { $0.text == "f gave up on b" })
+            #expect(try await cluster.phub("ps").output.contains("gave up (2)"))
+            for command in ["why", "lookup"] {
+                #expect(try await cluster.phub(command, "f").output.contains("is full. It has given up"))
+            }
+            #expect(try await cluster.phub("restart", "f").status == 0)
+            #expect(hub.knownChild("f")?.host != nil)
+        }
+    }
+
     @Test("a node that serves no API is cordoned, drained and uncordoned through another")
     func otherNode() async throws {
         try await AdminCluster.run(["a", "b"]) { cluster in

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import Foundation
 import ProcessHub
 import TestSupport
 import Testing
@@ -21,11 +22,14 @@ enum Readme {
         let node = Node(
             name: isFirst ? "one" : "two", listen: .loopback(isFirst ? 7950 : 7951),
             discovery: .seeds(["127.0.0.1:7950", "127.0.0.1:7951"]))
-        let hub = try Hub("visits", on: node) { $0.processes = [Counter.self] }
+        let hub = try Hub("visits", on: node) {
+            $0.processes = [Counter.self]
+            $0.store = .directory(".data/\(node.name)")
+        }
 
         try await node.run {
             while true {
-                print(try await hub[Counter.self, "visits"].increment())
+                do { print(try await hub[Counter.self, "visits"].increment()) } catch { print(error) }
                 try await Task.sleep(for: .seconds(1))
             }
         }
@@ -42,7 +46,10 @@ struct ReadmeTests {
         let program = Task { try await Readme.program() }
         // With the arguments of the tests it is the second node.
         let node = Node(name: "one", listen: .loopback(7950), discovery: .seeds(["127.0.0.1:7951"]))
-        let hub = try Hub("visits", on: node) { $0.processes = [Readme.Counter.self] }
+        defer { try? FileManager.default.removeItem(atPath: ".data") }
+        let hub = try Hub("visits", on: node) {
+            ($0.processes, $0.store) = ([Readme.Counter.self], .directory(".data/one"))
+        }
         try await node.run {
             while hub.members.count < 2 {
                 try await Task.sleep(for: .milliseconds(10))

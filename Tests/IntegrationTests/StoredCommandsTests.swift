@@ -22,7 +22,8 @@ final class StoredCommandsTests: Sendable {
     deinit { try? FileManager.default.removeItem(atPath: folder) }
 
     private func hub(_ name: NodeName, servesAdmin: Bool = true) throws -> Hub {
-        let node = Node(name: name, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        let traits = NodeTraits(labels: ["region": "eu"])
+        let node = Node(name: name, traits: traits, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let hub = try Hub("demo", on: node) {
             $0.processes = DemoKinds.all
             $0.store = .directory("\(folder)/\(name)")
@@ -62,6 +63,7 @@ final class StoredCommandsTests: Sendable {
             #expect(try await phub("restore", file, ends: 1).contains("--overwrite"))
             #expect(old.knownChildren().count == 1)
             #expect(try await phub("restart", "b").contains("runs again"))
+            #expect(try await phub("restart", "b", "--fresh").contains("runs again"))
             #expect(try await phub("move", "c", "old").contains("c runs"))
         }
         try await new.node.run { [self] in
@@ -141,6 +143,25 @@ final class StoredCommandsTests: Sendable {
             #expect(call.status == 503 && call.text.contains("being restored"), "\(call)")
             #expect(try await cluster.phub("restore", "--cancel").output.contains("is cancelled"))
             try await hub.start(Counter.self, id: "c", .init())
+        }
+    }
+
+    @Test("phub discards all states that have lost a fork, and shows arguments and labels")
+    func discardForked() async throws {
+        let (a, b) = (try hub("a"), try hub("b", servesAdmin: false))
+        try await a.node.run { [self] in
+            try await b.node.run { [self] in
+                for id in ["c", "d"] as [ChildID] {
+                    for hub in [a, b] { _ = try await hub.start(Counter.self, id: id, .init(start: 41)).add(1) }
+                }
+                try b.node.connect(to: try await a.node.whenListening())
+                try await eventually("states are set aside") { a.forkedStates().count == 2 }
+                #expect(try await phub("set-aside", "discard-forked", "--kind", "other").hasSuffix(": 0\n"))
+                #expect(try await phub("set-aside", "discard-forked") == "forked states discarded: 2\n")
+                try await eventually("all nodes discard them") { b.forkedStates().isEmpty }
+                #expect(try await phub("lookup", "c").contains(#/arguments: .*41/#))
+                #expect(try await phub("nodes").contains("labels of b: region=eu"))
+            }
         }
     }
 

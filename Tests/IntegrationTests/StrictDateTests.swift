@@ -65,9 +65,10 @@ struct StrictDateTests {
         #expect(String(decoding: try JSONEncoder().encode(new), as: UTF8.self).contains(#""rows":[]"#))
     }
 
-    @Test("an import ends with an error if the node runs 1.5")
+    @Test("an import ends with an error if the node runs a release before 2.0")
     func earlierNode() async throws {
-        let answer = try JSONDecoder().decode(ImportAnswer.self, from: Data(#"{"created":0,"faults":[]}"#.utf8))
+        let answer = try JSONDecoder().decode(
+            ImportAnswer.self, from: Data(#"{"created":0,"faults":[],"isExact":true}"#.utf8))
         let error = await #expect(throws: HubError.self) {
             try await Bulk.importFile("/dev/null", ImportOptions(), isDryRun: false, progress: { _ in }) { _ in answer }
         }

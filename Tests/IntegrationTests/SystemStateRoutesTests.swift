@@ -34,6 +34,12 @@ struct SystemStateRoutesTests {
                     .POST, "/v1/processes/c/call", body, headers: ["Idempotency-Key": key])
                 #expect(answer.status == status && answer.text.contains(word), "\(key): \(answer)")
             }
+            let late = try await cluster.phub(
+                "call", "--key", "k", "--born", "2001-01-31T14:07:12Z", "c", "increment", "1")
+            #expect(late.status != 0 && "\(late)".contains("older than"), "\(late)")
+            let headers = ["Idempotency-Key": "k", "Idempotency-Key-Born": "yesterday"]
+            let body = #"{"method": "increment", "arguments": [1]}"#
+            #expect(try await cluster.send(.POST, "/v1/processes/c/call", body, headers: headers).status == 400)
             #expect(try await cluster.phub("call", "--key", "a\nb", "c", "increment", "1").status == 64)
         }
     }

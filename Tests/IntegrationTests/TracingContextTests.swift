@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import Foundation
+import HubClient
+import HubGateway
 import HubTesting
 import InMemoryTracing
 import Instrumentation
@@ -9,6 +12,10 @@ import ProcessHub
 import TestSupport
 import Testing
 import Tracing
+
+#if canImport(FoundationNetworking)
+    import FoundationNetworking
+#endif
 
 /// Says in which trace its turns run.
 distributed actor Traced: HubProcess {
@@ -31,7 +38,7 @@ private struct HeaderInstrument: Instrument, ServiceContextKey {
     func extract<Carrier, Extract: Extractor>(
         _ carrier: Carrier, into context: inout ServiceContext, using extractor: Extract
     ) where Extract.Carrier == Carrier {
-        context[Self.self] = ["traceparent", "baggage"].reduce(into: [:]) {
+        context[Self.self] = ["traceparent", "tracestate", "baggage"].reduce(into: [:]) {
             $0[$1] = extractor.extract(key: $1, from: carrier)
         }
     }
@@ -102,6 +109,31 @@ struct TracingContextTests {
         }
     }
 
+    private struct Guest: Identifiable { let id = "ada" }
+
+    @Test(
+        "a request to a gateway goes on in its trace without its baggage, or in an outer one", arguments: [nil, "t-0"])
+    func throughGateway(outer: String?) async throws {
+        _ = Self.tracer
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [Traced.self]
+        } body: { cluster in
+            let (ports, source) = AsyncStream.makeStream(of: Int.self)
+            let server = try GatewayServer(cluster.hub, port: 0, onListening: { source.yield($0) }) { _ in Guest() }
+            let process = try await cluster.hub.start(Traced.self, id: "t")
+            let seen = Read<[String: String]>("seen")
+            try server.gateway.processes { _ in process }.expose(seen, allow: { _, _ in true }) { try await $0.seen() }
+            let serving = await tracing(outer.map { ["traceparent": $0] } ?? [:]) { Task { try await server.run() } }
+            defer { serving.cancel() }
+            let port = try #require(await ports.first { _ in true })
+            let session = URLSessionConfiguration.ephemeral
+            session.httpAdditionalHeaders = ["TraceParent": "t-1", "baggage": "b"]
+            let url = try #require(URL(string: "http://127.0.0.1:\(port)/hub"))
+            let client = GatewayClient(url, user: "ada", session: session) { nil }
+            #expect(try await client.read(seen, "t", within: .seconds(600)) == ["traceparent": outer ?? "t-1"])
+        }
+    }
+
     @Test("an operator can opt in to the stable names alone, or to both", arguments: ["rpc", "http, rpc/dup,rpc"])
     func stableNames(optIn: String) async throws {
         let (tracer, id) = (Self.tracer, "absent-\(optIn.count)")
@@ -145,6 +177,68 @@ struct TracingContextTests {
 
     struct Stamping: Activity {
         func run(_: ActivityContext) -> [String: String] { ServiceContext.current?[HeaderInstrument.self] ?? [:] }
+    }
+
+    struct Step: Activity {
+        struct Stumble: Error {}
+        var fails: Bool
+        func run(_ context: ActivityContext) throws { if fails, context.attempt == 1 { throw Stumble() } }
+    }
+
+    distributed actor Walker: Entity {
+        var state = 0
+
+        distributed func steps() -> Int { state }
+        distributed func stepped(_: SendAnswer<Void>) async throws {
+            try await send(to: context.hub[Walker.self, "\(state)"]) { [state] in try await $0.walk(state + 1) }
+        }
+        distributed func walk(_ steps: Int) async throws {
+            state = steps
+            if steps < 30 { try await perform(Step(fails: steps == 1)) { try await $0.stepped($1) } }
+        }
+    }
+
+    @Test(
+        "a chain of activities and sends begins a linked trace after 50 hops, and a failed attempt has its error's type"
+    )
+    func hops() async throws {
+        let tracer = Self.tracer
+        try await withTestCluster(nodes: 2, store: .shared) {
+            $0.processes = [Walker.self]
+            $0.activities = [Step.self]
+            $0.interceptors = [.tracing]
+        } body: { cluster in
+            try await cluster.hub[Walker.self, "first"].walk(0)
+            try await cluster.advance(by: .seconds(5))
+            try await eventually { try await cluster.hub[Walker.self, "29"].steps() == 30 }
+        }
+        let spans = tracer.finishedSpans.filter { $0.operationName == "process_hub activity Step" }
+        let failures: [SpanAttribute] = spans.compactMap { $0.attributes.get("error.type") }
+        #expect(failures.count == 1 && "\(failures)".contains("Stumble"))
+        let traces = spans.filter { $0.status == nil }.map(\.traceID)
+        #expect(traces.count { $0 == traces.first } == 25 && traces.count { $0 == traces.last } == 5)
+        let root = try #require(tracer.finishedSpans.first { $0.operationName == "process_hub continuation" })
+        #expect(root.traceID == traces.last && root.links.first?.context.inMemorySpanContext?.traceID == traces.first)
+    }
+
+    @Test("a saved tracestate that is too long loses its long entries, and then its last ones")
+    func traceState() async throws {
+        _ = Self.tracer
+        let entries = ["a", "b", "c", "d", "e", "f"].map {
+            "\($0)=" + String(repeating: "x", count: $0 == "b" ? 130 : 58)
+        }
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [Parcel.self]
+            $0.activities = [Stamping.self]
+        } body: { cluster in
+            let parcel = cluster.hub[Parcel.self, "state"]
+            let headers = [
+                "traceparent": String(repeating: "t", count: 55), "tracestate": entries.joined(separator: ","),
+            ]
+            try await tracing(headers) { try await parcel.order() }
+            try await eventually { try await parcel.seen().count == 4 }
+            #expect(try await parcel.seen()["activity"]?["tracestate"] == "\(entries[0]),\(entries[2])")
+        }
     }
 
     distributed actor Parcel: Entity {

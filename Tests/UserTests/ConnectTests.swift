@@ -18,7 +18,7 @@ struct ConnectTests {
         let ports = try EtcdServer.freePorts(3).map(Int.init)
         let addresses = ports.map { "127.0.0.1:\($0)" }
         let nodes = zip(["a", "b", "c"], ports).map { node($0, port: $1) }
-        let hubs = try nodes.map { try Hub("shop", on: $0) { $0.processes = [Cart.self] } }
+        let hubs = try nodes.map { try Hub("shop", on: $0) { ($0.processes, $0.store) = ([Cart.self], .memory) } }
         try await withThrowingTaskGroup(of: Void.self) { group in
             defer { for node in nodes { node.leave() } }
             group.addTask { try await nodes[0].run() }

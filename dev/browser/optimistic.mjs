@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adds rows to a React page with optimistic updates, behind a proxy that delays a round trip by 300 ms. Every frame
 // must have each row once, through a refusal, a deploy and kills. Then it opens seven tabs with a token each.
-// Before that, it checks the order of quick taps, large integers, and what one more feed costs among 200.
+// Before that, it checks the order of quick taps, a slider, large integers, and what one more feed costs among 200.
 //   node dev/browser/optimistic.mjs PROGRAM ADDRESS [CLIENT...]
 // PROGRAM is a built gateway-program, and ADDRESS that of a PostgreSQL database. Each CLIENT is the `client.js` of an
 // earlier release, whose tabs must share a stream with today's.
@@ -53,10 +53,10 @@ const files = {
 
 /** Sends each request to the next node. `lose` gets the node of an answer, and returns whether to drop that. */
 const proxy = {
-    turn: 0, streams: 0, differences: 0, jitter: 0, starts: 0,
+    turn: 0, streams: 0, differences: 0, jitter: 0, starts: 0, delay: 150, calls: 0,
     lose: /** @type {(node: any) => boolean} */ (() => false),
 };
-const later = (work, more = 0) => setTimeout(work, 150 + more);
+const later = (work, more = 0) => setTimeout(work, proxy.delay + more);
 const server = createServer((asked, answer) => {
     if (!asked.url.startsWith("/hub")) {
         answer.setHeader("Content-Type", asked.url === "/" ? "text/html" : "text/javascript");
@@ -79,6 +79,7 @@ const server = createServer((asked, answer) => {
         asked.pipe(far.on("error", () => later(() => answer.destroy())));
         answer.on("close", () => far.destroy());
     }, Math.random() * proxy.jitter);
+    if (asked.url.endsWith("call")) proxy.calls += 1;
     if (!asked.url.endsWith("stream")) return;
     proxy.streams += 1;
     answer.on("close", () => { proxy.streams -= 1; });
@@ -185,6 +186,51 @@ async function tap(owner, ordered) {
     });
 }
 
+/** Runs in a tab. Moves a React slider 240 times in four seconds, and returns when its list has the last value. */
+async function slide() {
+    const { useCommand, useList } = await import(`${"/react.js"}`);
+    const own = client.connect("/hub", { token: () => "slider" });
+    const pause = (time) => new Promise((done) => setTimeout(done, time));
+    const calls = [];
+    const drawn = [];
+    await own.call("set", "slider", { owner: "slider", rank: 0, text: "0" });
+    function Slider() {
+        const { value: [text] = [], isLive } = useList(own, "owned", "slider");
+        const { call } = useCommand(own, "set");
+        if (isLive) drawn.push(text);
+        const onInput = ({ target: { value } }) => {
+            const optimistic = { owned: () => [`${value}?`] };
+            calls.push(call("slider", { owner: "slider", rank: 0, text: value }, { optimistic }));
+        };
+        return React.createElement("input", { type: "range", max: 240, onInput });
+    }
+    ReactDOM.createRoot(document.querySelector("ul")).render(React.createElement(Slider));
+    while (drawn.length === 0) await pause(20);
+    const [input, began] = [document.getElementsByTagName("input")[0], performance.now()];
+    for (let step = 1; step <= 240; step += 1) {
+        await pause(began + step * 4e3 / 240 - performance.now());
+        input.value = `${step}`;
+        input.dispatchEvent(new Event("input", { bubbles: true }));
+    }
+    const moved = performance.now();
+    const failed = (await Promise.allSettled(calls)).filter(({ status }) => status === "rejected").length;
+    while (drawn.at(-1) !== "240" && performance.now() - moved < 30e3) await pause(5);
+    const jumps = drawn.filter((text, index) => parseInt(text, 10) < parseInt(drawn[index - 1], 10)).length;
+    return { end: { calls: calls.length, failed, jumps, last: drawn.at(-1) }, time: performance.now() - moved };
+}
+
+async function checkSlider() {
+    const tab = await openTab("/client.js");
+    Object.assign(proxy, { delay: 100, calls: 0 });
+    const { end, time } = await tab.run(slide);
+    assert.deepEqual(end, { calls: 240, failed: 0, jumps: 0, last: "240" });
+    // The time is mostly that of 240 saves, which a busy machine or a debug build makes slow.
+    assert.ok(proxy.calls < 30 && time < 10e3, `${proxy.calls} requests, until ${time} ms after the last move`);
+    console.log(`✔ a slider ends ${Math.round(time)} ms after the last of 240 moves, with ${proxy.calls} requests`);
+    await tab.close();
+    proxy.delay = 150;
+}
+
 /** Runs in a tab. Follows some boards, and returns when all have their values. */
 function followBoards(count) {
     window.hub = window.hub || client.connect("/hub", { token: () => "reader" });
@@ -225,6 +271,7 @@ async function checkTapsAndFeeds() {
 try {
     await start();
     await start();
+    await checkSlider();
     await checkTapsAndFeeds();
     await browser.send("Page.bringToFront");
     await browser.goto(url);

@@ -58,6 +58,15 @@ async function usePage(page) {
     await shows("the password is wrong");
     await click("[value='/sign-up']");
     await shows("New note");
+    assert.doesNotMatch(await page.run(() => document.cookie + JSON.stringify(localStorage)), /eyJ/);
+    await click("#sign-out");
+    await shows("Create account");
+    assert.equal(await page.run(async () => (await fetch("/hub/v1/time")).status), 401);
+    await page.run(() => document.querySelector("input").focus());
+    await page.type("ada");
+    await page.press("Tab");
+    await write("a long password");
+    await shows("New note");
     await write("<b>tea</b>");
     await shows("<b>tea</b>");
 
@@ -108,7 +117,8 @@ async function stopAmidRequests(index) {
 async function openTabs(session) {
     const browser = await Browser.open("127.0.0.1");
     await browser.goto(url(0));
-    await browser.run((text) => localStorage.setItem("starter.session", text), JSON.stringify(session));
+    await browser.send("Network.setCookie", { url: url(0), name: "starter-token", value: session.token });
+    await browser.run((user) => localStorage.setItem("starter.user", user), session.user);
     return { browser, tabs: [await browser.tab(url(0)), await browser.tab(url(0))] };
 }
 
@@ -133,7 +143,10 @@ async function deploy() {
             const isLast = isOver;
             assert.equal(await hub.call("notes.add", user, "tea"), count);
             assert(list.failure || list.ranks[0].notes > 0, "a list lacks its client's command");
-            if (isLast) return stopList() ?? 2 * count - 1;
+            if (isLast) {
+                stopList();
+                return 2 * count - 1;
+            }
             await hub.call("notes.remove", user, count);
             assert(list.failure || !list.ranks.some(({ isMine, notes }) => isMine && notes > 0), "a list is outdated");
         }

@@ -62,5 +62,5 @@ tests="dev/checks/hooks.mjs dev/browser/optimistic.mjs"
 NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config dev/checks/eslint.json --format unix --max-warnings 0 \
     --env node --parser-options ecmaVersion:2022 $tests
 tsc --noEmit --allowJs --strict --noImplicitAny false --skipLibCheck --typeRoots dev/checks --target es2022 \
-    --module es2022 --moduleResolution node --lib es2022,dom,dom.iterable dev/checks/node.d.ts \
+    --module node16 --moduleResolution node16 --lib es2022,dom,dom.iterable dev/checks/node.d.ts \
     dev/browser/optimistic-page.d.ts $tests

@@ -26,7 +26,7 @@ simulator() { # configuration
     echo "$package/.build/$1/phub-sim"
 }
 
-profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities)
+profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities defaults)
 production=(recommended majority activities overload erasures releases transactions rushed-transactions upkeep differences)
 
 case "${1:-}" in

@@ -29,7 +29,7 @@ add_host() { # its number
 }
 
 # Starts Debian's PostgreSQL on host 1, at the address `store`. A second call keeps the data.
-store=postgresql://phub:$(openssl rand -hex 16)@$(url_host 1)/postgres
+store=postgresql://phub:$(openssl rand -hex 16)@$(url_host 1)/postgres?sslmode=disable
 start_database() {
     local programs=(/usr/lib/postgresql/*/bin) password=${store#*phub:}
     local run=(ip netns exec "$(space 1)" setpriv --reuid=nobody --regid=65534 --clear-groups env -C "$work/database")

@@ -139,7 +139,7 @@ const oneTraps = (place, method, settings) => async (cluster) => {
 
 /** Every process of a kind traps. */
 const allTrap = (place) => async (cluster) => {
-  await cluster.start({ STORE: true });
+  await cluster.start({ STORE: true, TRAP_WAIT: 600 });
   await cluster.expect(`start ${accounts} 100`);
   cluster.plant(place);
   if (place === "init") cluster.nodes.a.child.kill("SIGKILL");

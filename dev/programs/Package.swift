@@ -3,7 +3,7 @@
 
 import PackageDescription
 
-// The programs that only the scripts in dev/nodes run. The tests' servers are linked in from Tests.
+// The programs that only the scripts in dev/nodes and dev/long run. The tests' servers are linked in from Tests.
 
 let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
@@ -63,6 +63,10 @@ let package = Package(
             dependencies: ["ProcessHub", "HubClient", "HubCommand", "HubGateway"].map {
                 .product(name: $0, package: "swift-process-hub")
             } + [.product(name: "Hummingbird", package: "hummingbird")]),
+        .executableTarget(
+            name: "deploy-program",
+            dependencies: ["ProcessHub", "HubPostgres"].map { .product(name: $0, package: "swift-process-hub") }
+                + [.product(name: "Logging", package: "swift-log")]),
         .executableTarget(name: "shop-program", dependencies: common, swiftSettings: settings),
     ]
 )

@@ -23,7 +23,8 @@ function showSignIn() {
             });
             const answer = await response.json();
             if (!response.ok) return complain(answer.error.message);
-            localStorage.setItem("starter.session", JSON.stringify(answer));
+            // The token has come in a cookie too, where no script can steal it.
+            localStorage.setItem("starter.user", answer.user);
             location.reload();
         } catch {
             complain("The server does not answer. Try again.");
@@ -31,19 +32,25 @@ function showSignIn() {
     };
 }
 
-function signOut() {
-    localStorage.removeItem("starter.session");
+function forgetUser() {
+    localStorage.removeItem("starter.user");
     location.reload();
 }
 
-/** @param {{ user: string, token: string }} session */
-function showNotebook({ user, token }) {
-    const hub = connect("/hub", { user, token: () => token });
+async function signOut() {
+    const request = { method: "POST", headers: { "Content-Type": "application/json" } };
+    if (await fetch("/sign-out", request).then(({ ok }) => ok, () => false)) forgetUser();
+    else complain("The server does not answer, so you are still signed in. Try again.");
+}
+
+/** @param {string} user */
+function showNotebook(user) {
+    const hub = connect("/hub", { user });
     const input = /** @type {HTMLInputElement} */ (element("text"));
 
     /** @param {import("/hub/v1/client.js").ErrorOf} error */
     function explain({ code, outcome, value }) {
-        if (code === "unauthorized") signOut();
+        if (code === "unauthorized") forgetUser();
         else if (outcome === "refused") complain(value.why);
         else complain(outcome === "notExecuted" ? "That was not saved. Try again." : "That may not have been saved.");
     }
@@ -65,7 +72,7 @@ function showNotebook({ user, token }) {
         event: draw,
         status(failure) {
             element("offline").hidden = !failure;
-            if (failure === "unauthorized") signOut();
+            if (failure === "unauthorized") forgetUser();
         },
     });
 
@@ -92,8 +99,8 @@ function showNotebook({ user, token }) {
 }
 
 // Another tab has signed in or out.
-addEventListener("storage", ({ key }) => { if (key === "starter.session") location.reload(); });
+addEventListener("storage", ({ key }) => { if (key === "starter.user") location.reload(); });
 
-const session = localStorage.getItem("starter.session");
-if (session) showNotebook(JSON.parse(session));
+const signedIn = localStorage.getItem("starter.user");
+if (signedIn) showNotebook(signedIn);
 else showSignIn();

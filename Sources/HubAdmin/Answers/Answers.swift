@@ -45,6 +45,7 @@ package struct ShownNode: Codable, Hashable, Sendable {
     package var kinds: [String: Int]
     package var address: String?
     package var isSelf: Bool
+    package var labels: [String: String]?
     /// Only in an overview: whether the node answered, and its health.
     package var isAnswering: Bool?
     package var health: ShownHealth?
@@ -56,6 +57,8 @@ package struct ProcessesAnswer: Codable, Sendable {
     @Nullable package var next: String?
     /// The number of matches across all pages.
     package var total: Int
+    /// A member that did not answer, so that its entities may be missing.
+    package var silent: String?
 }
 
 package struct ShownProcess: Codable, Hashable, Sendable {
@@ -66,13 +69,16 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     @Nullable package var node: String?
     @Nullable package var epoch: String?
     package var state: ProcessState
-    /// The number of consecutive failures.
+    /// The failure count. See ``RestartSettings``.
     package var failures: Int
     package var tags: [String]
     package var metadata: [String: JSONValue]
+    /// `true` if it has failed too often, and waits for a restart. Its state is `failing`, which earlier releases know.
+    package var hasGivenUp: Bool?
     /// The last failure, even if the process runs again. Listings leave out this and the following properties.
     package var failure: ShownFailure?
     /// Why the process may not run after a trap (a fatal error in its code), and whether that is a quarantine.
+    /// Listings have the latter too.
     package var held: String?
     package var isQuarantined: Bool?
     /// What the process waits for, if it has long been unable to start or to commit.
@@ -83,6 +89,8 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     package var pendingFault: String?
     /// When the snapshot that is in the store was taken.
     package var lastSaved: String?
+    /// Only for the full-access token.
+    package var arguments: JSONValue?
 }
 
 package enum ProcessState: String, Codable, Hashable, Sendable, CaseIterable {
@@ -90,7 +98,7 @@ package enum ProcessState: String, Codable, Hashable, Sendable, CaseIterable {
     case running
     /// Not running at the moment: being started, moved or restarted.
     case waiting
-    /// Not running because it failed; it will be retried.
+    /// Not running because it failed. It will be retried, unless it has given up.
     case failing
     /// Only in the store, until a call wakes it.
     case asleep

@@ -27,7 +27,7 @@ package struct OverviewAnswer: Codable, Sendable {
     package var events: [ShownPastEvent]
     /// Messages between processes whose delivery keeps failing, the longest stuck first. Earlier releases leave it out.
     package var stuckSends: [ShownStuckSend]?
-    /// A sentence for each kind that has stored entities, and that no member runs. Earlier releases have none.
+    /// A sentence for each new kind that is refused, because it may be a renamed type. Earlier releases have none.
     package var orphans: [String]?
     /// The number of messages and activities that were given up, over the hubs that could count them. Left out if no
     /// hub could, and by earlier releases.
@@ -175,7 +175,8 @@ package enum ShownTime {
 extension ShownFailure {
     init(_ failure: ProcessFailure) {
         self.init(
-            error: failure.error, node: failure.node, time: ShownTime.text(failure.time), count: failure.count,
+            error: ErrorText.shown(failure.error), node: failure.node, time: ShownTime.text(failure.time),
+            count: failure.count,
             retry: failure.retry.map(ShownTime.text))
     }
 }
@@ -189,7 +190,8 @@ extension ShownProcess {
 
     private func failureText(at now: String?) -> String? {
         let hold = held.map { "\(isQuarantined == true ? "It is quarantined" : "It is held back"): \($0)." }
-        guard let failure else { return hold }
+        let end = hasGivenUp == true ? "It has given up, and runs again after `phub restart`." : hold
+        guard let failure else { return end }
         let count = failure.count == 1 ? "once" : "\(failure.count) times in a row, last"
         // The time of the retry, or "now" if it is overdue. Without a retry, say whether the process has recovered.
         let next =
@@ -198,6 +200,6 @@ extension ShownProcess {
             }
             ?? (state == .running ? "It runs again." : nil)
         let last = "It failed \(count) \(ShownTime.distance(of: failure.time, from: now)) on \(failure.node)"
-        return ["\(last): \(failure.error).", hold ?? next].compactMap(\.self).joined(separator: " ")
+        return ["\(last): \(failure.error).", end ?? next].compactMap(\.self).joined(separator: " ")
     }
 }

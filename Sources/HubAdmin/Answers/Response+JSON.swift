@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Foundation
+package import Foundation
 internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
@@ -31,7 +31,7 @@ extension Response {
 
 extension JSONEncoder {
     /// Encodes dates as ISO 8601 and non-finite numbers as strings.
-    static var admin: JSONEncoder {
+    package static var admin: JSONEncoder {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         encoder.dateEncodingStrategy = .iso8601

@@ -52,7 +52,7 @@ extension ShownActivityLoad {
         self.init(
             hub: hub, name: name, limit: loads.map(\.limit).max() ?? 0, running: sum(\.running),
             waiting: sum(\.waiting), answered: sum(\.succeeded), failed: sum(\.failed),
-            isFailing: isRecent && last?.failuresInARow != 0, lastError: last?.lastError,
+            isFailing: isRecent && last?.failuresInARow != 0, lastError: last?.lastError.map(ErrorText.shown),
             lastFailure: last?.lastFailure.map(ShownTime.text), postponed: sum { $0.postponed ?? 0 },
             mean: timed > 0 ? seconds / Double(timed) : nil, p99: loads.compactMap(\.p99).max())
     }

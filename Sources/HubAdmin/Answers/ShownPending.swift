@@ -53,7 +53,7 @@ extension ShownPending.Send {
     init(_ send: PendingSend) {
         self.init(
             id: send.id, hub: send.receiver.hub.rawValue, to: send.receiver.child.rawValue,
-            method: send.method.rawValue, failures: send.failures, lastError: send.lastError)
+            method: send.method.rawValue, failures: send.failures, lastError: send.lastError.map(ErrorText.shown))
     }
 }
 
@@ -62,7 +62,7 @@ extension ShownPending.Timer {
         self.init(
             name: timer.name, method: timer.method.rawValue, due: timer.due.shown, nextAttempt: timer.nextAttempt.shown,
             periodSeconds: timer.period.map { $0 / .seconds(1) }, rule: timer.rule, failures: timer.failures,
-            lastError: timer.lastError)
+            lastError: timer.lastError.map(ErrorText.shown))
     }
 }
 
@@ -105,7 +105,8 @@ extension ShownPending.Activity {
     package init(_ activity: PendingActivity) {
         self.init(
             key: activity.key, name: activity.name, attempts: activity.attempts, isRunning: activity.isRunning,
-            isCancelled: activity.isCancelled, lastError: activity.lastError, nextAttempt: activity.nextAttempt?.shown,
+            isCancelled: activity.isCancelled, lastError: activity.lastError.map(ErrorText.shown),
+            nextAttempt: activity.nextAttempt?.shown,
             began: activity.began.map(ShownTime.text))
     }
 

@@ -36,6 +36,8 @@ package struct AsidesAnswer: Codable, Sendable {
     package var hasMoreDeadLetters: Bool?
     /// Why the dead letters of some hub are missing.
     package var deadLettersFault: String?
+    /// A member that did not answer, so that its stuck sends are missing.
+    package var silent: String?
 
     package struct Entry: Codable, Sendable {
         package var id: String

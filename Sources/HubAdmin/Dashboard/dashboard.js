@@ -186,7 +186,7 @@ function showVerdict(overview) {
         ...orphans.map((text) => ({ tone: "bad", text: `The ${text}.` })),
     ];
     if (failing.length > 0) {
-        const [process, more] = [failing[0], failingCount > 1 ? ` and ${plural(failingCount - 1, "other")} fail` : " fails"];
+        const [process, more] = [failing[0], failingCount > 1 ? ` and ${plural(failingCount - 1, "other")} fail` : failing[0].hasGivenUp ? " has given up" : " fails"];
         const why = process.held ?? process.failure?.error ?? process.stalled?.slice(0, -1);
         lines.push({ tone: "bad", process, text: `${more}${why ? `: ${why}` : ""}.` });
     }
@@ -272,9 +272,11 @@ function showKinds(nodes) {
     });
 }
 
+const stateOf = ({ state, hasGivenUp, isQuarantined }) => isQuarantined ? "quarantined" : hasGivenUp ? "gave up" : state;
+
 /** Its last failure and what comes next. */
-function failureOf({ failure, failures, held, isQuarantined, stalled, state }) {
-    const hold = held && `${isQuarantined ? "Quarantined" : "Held back"}: ${held}.`;
+function failureOf({ failure, failures, hasGivenUp, held, isQuarantined, stalled, state }) {
+    const hold = hasGivenUp ? "It has given up, and runs again after a restart." : held && `${isQuarantined ? "Quarantined" : "Held back"}: ${held}.`;
     if (!failure) return { error: hold ?? stalled ?? (failures > 0 ? `${plural(failures, "failure")} in a row.` : ""), text: "" };
     const next = failure.retry ? `Next try ${distance(failure.retry, Math.min(now(), Date.parse(failure.retry) - 1))}.`
         : state === "running" ? "It runs again." : "";
@@ -383,7 +385,7 @@ async function loadProcesses() {
     show($("processes"), processes, keyOf, "process-row", (row, process) => {
         linkProcess(part(row, "id"), process);
         write(row, { kind: process.kind, node: process.node, tags: process.tags.join(", ") });
-        showState(part(row, "state"), process.state);
+        showState(part(row, "state"), process.state, stateOf(process));
     });
     const shown = processes.length < total ? `, ${processes.length} are shown` : "";
     $("found").textContent = `${plural(total, "process", "processes")}${shown}`;
@@ -528,9 +530,10 @@ async function stateText(key) {
 
 function showProcess(process, placement) {
     const { kind, hub, node, epoch, tags, metadata, replicas, pending, pendingFault, lastSaved } = process;
-    $("process-summary").textContent = [kind, node ? `${process.state} on ${node}` : process.state].filter(Boolean).join(" · ");
+    $("process-summary").textContent = [kind, node ? `${process.state} on ${node}` : stateOf(process)].filter(Boolean).join(" · ");
     facts($("process-facts"), {
-        state: process.state, kind, hub, node, replicas: replicas?.map(({ node, role }) => `${node} (${role})`), epoch, tags, metadata,
+        state: stateOf(process), kind, hub, node, replicas: replicas?.map(({ node, role }) => `${node} (${role})`), epoch, tags, metadata,
+        arguments: process.arguments === undefined ? undefined : JSON.stringify(process.arguments),
         "last saved": lastSaved && `${new Date(lastSaved).toLocaleString("en-GB")} (${distance(lastSaved, Math.max(now(), Date.parse(lastSaved)))})`,
     });
     const failure = failureOf(process);

@@ -26,12 +26,15 @@ final class EventRoutes: Sendable {
                 .serviceUnavailable, "overloaded", "too many event streams; the limit is \(AdminLimits.streams)")
         }
         let body = request.request.body
+        let hidesErrors = ErrorText.isHidden
         let answer = ResponseBody { writer in
             self.readers.add(1, ordering: .relaxed)
             defer { self.readers.subtract(1, ordering: .relaxed) }
             // Runs until the connection closes or the node stops.
             try? await body.consumeWithCancellationOnInboundClose { _ in
-                for await line in Self.lines(of: hubs) { try await writer.write(ByteBuffer(string: line)) }
+                for await line in Self.lines(of: hubs, hidesErrors: hidesErrors) {
+                    try await writer.write(ByteBuffer(string: line))
+                }
             }
             try await writer.finish(nil)
         }
@@ -39,7 +42,7 @@ final class EventRoutes: Sendable {
     }
 
     /// Event lines, interleaved with heartbeats.
-    private static func lines(of hubs: [Hub]) -> AsyncStream<String> {
+    private static func lines(of hubs: [Hub], hidesErrors: Bool) -> AsyncStream<String> {
         let (lines, source) = AsyncStream.makeStream(
             of: String.self, bufferingPolicy: .bufferingNewest(AdminLimits.unreadEvents))
         // Subscribe now, so that no event is missed before the task below starts.
@@ -50,7 +53,9 @@ final class EventRoutes: Sendable {
                 for (hub, node, events) in readers {
                     group.addTask {
                         for await event in events {
-                            let fields = ShownEvent(event, in: hub, on: node).fields
+                            let fields = ErrorText.$isHidden.withValue(hidesErrors) {
+                                ShownEvent(event, in: hub, on: node).fields
+                            }
                             guard let json = try? JSONEncoder.admin.encode(fields) else { continue }
                             source.yield("data: \(String(decoding: json, as: UTF8.self))\n\n")
                         }

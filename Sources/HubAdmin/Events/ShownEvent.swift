@@ -55,7 +55,7 @@ struct ShownEvent: Sendable {
                 "id": .string(child.child.rawValue), "reason": .string(child.reason.words),
                 "epoch": .string("\(child.epoch)"),
             ]
-        case let child as QuarantinedChild:
+        case let child as FailingChild:
             [
                 "id": .string(child.child.rawValue), "failures": .integer(Int64(child.failures)),
             ]
@@ -87,7 +87,7 @@ struct ShownEvent: Sendable {
             return ids(start.children.map(\.id)).merging(["cause": .string("\(start.cause)")]) { $1 }
         case let started as ChildrenStarted:
             let failed = started.failed.prefix(AdminLimits.shownIDs).map { failure in
-                JSONValue.object(["id": .string(failure.child.rawValue), "why": .string(failure.why)])
+                JSONValue.object(["id": .string(failure.child.rawValue), "why": .string(ErrorText.shown(failure.why))])
             }
             return ids(started.started).merging(["failed": .array(failed)]) { $1 }
         case let moved as ChildrenMigrated:
@@ -116,7 +116,7 @@ extension ExitReason {
     fileprivate var words: String {
         switch self {
         case .normal: "normal"
-        case .failed(let why): "failed: \(why)"
+        case .failed(let why): "failed: \(ErrorText.shown(why))"
         case .stopped: "stopped"
         }
     }

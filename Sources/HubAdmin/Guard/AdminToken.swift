@@ -34,7 +34,7 @@ package struct AdminToken: Sendable {
                 "\(path): others can read the token. Use `chmod 600`, or remove it and start the node again")
         }
         let data = FileManager.default.contents(atPath: path) ?? Data()
-        return (ThisProgram.text(ofSaved: data) ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
+        return (TextDecoder.text(of: data) ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
     init(_ text: String, from path: String) throws(HubError) {

@@ -92,12 +92,12 @@ package struct JobsAnswer: Codable, Sendable {
                 let runs = job.runs.map {
                     Run(
                         time: ShownTime.text($0.began / 1_000_000), seconds: Double($0.ended &- $0.began) / 1e9,
-                        node: $0.node, result: $0.result.rawValue, error: $0.error)
+                        node: $0.node, result: $0.result.rawValue, error: $0.error.map(ErrorText.shown))
                 }
                 return Row(
                     hub: hub.id.rawValue, id: job.id.rawValue, name: job.name,
                     timer: job.timer.map(ShownPending.Timer.init), isRunning: job.current != nil,
-                    current: job.current.map(ShownPending.Activity.init), failure: job.failure,
+                    current: job.current.map(ShownPending.Activity.init), failure: job.failure.map(ErrorText.shown),
                     progress: job.progress, isDone: job.progress.map { _ in job.isDone },
                     isHalted: job.progress.map { _ in job.isHalted }, runs: runs)
             }

@@ -56,7 +56,7 @@ struct OverviewRoutes: Sendable {
             nodes: living.map { $0.with(reports[NodeName($0.name)]) }, dead: dead, failing: failing,
             failingCount: max(failing.count, counts.failing, all.reduce(0) { $0 &+ $1.failingCount }),
             quarantines: node.hubs.flatMap { hub in
-                hub.quarantines.suffix(ObservationLimits.shownFailures).map {
+                hub.quarantinesOfMembers.suffix(ObservationLimits.shownFailures).map {
                     ShownQuarantine(
                         hub: hub.id.rawValue, kind: $0.kind.rawValue, id: $0.child?.rawValue, why: $0.reason)
                 }
@@ -67,14 +67,16 @@ struct OverviewRoutes: Sendable {
                 hub.kinds.map { "\($0) in hub \(hub.id) loses \(hub.crashCost(of: $0))." }
             },
             events: (events + deploys).shown,
-            stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) },
+            stuckSends: await stuck.sends.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) },
             orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)),
             deadLetterCount: await letters,
             activities: ShownActivityLoad.all(
                 in: all.compactMap(\.activities), at: HubClock().now.since1970.wholeNanoseconds / 1_000_000),
             methods: MethodLoad.ranked(all.flatMap { $0.methods ?? [] }),
             deploys: deploys.map { ShownDeploy(release: $0.detail ?? "", time: ShownTime.text($0.time)) },
-            failingWork: work.shown, moreFailingWork: all.reduce(work.more) { $0 &+ ($1.moreFailingWork ?? 0) },
+            failingWork: work.shown.map {
+                $0.with(text: $0.sort == "state" ? ErrorText.shown($0.text) : ErrorText.afterColon($0.text))
+            }, moreFailingWork: all.reduce(work.more) { $0 &+ ($1.moreFailingWork ?? 0) },
             isWorkKnown: living.allSatisfy { reports[NodeName($0.name)]?.failingWork != nil },
             gateway: EndpointLoad.ranked(all.flatMap { $0.gateway ?? [] }),
             progress: await jobs.progress
@@ -95,7 +97,7 @@ struct OverviewRoutes: Sendable {
             let last = Dictionary(own) { $0.time > $1.time ? $0 : $1 }
             let down = hub.failingChildren(atMost: ObservationLimits.shownFailures).map(\.id)
             // A quarantined process may have an instance, which only keeps its state.
-            let held = hub.quarantines.compactMap(\.child).suffix(ObservationLimits.shownFailures)
+            let held = hub.quarantinesOfMembers.compactMap(\.child).suffix(ObservationLimits.shownFailures)
             let stalls = Dictionary(grouping: stalled.filter { $0.hub == hub.id.rawValue }) { ChildID($0.id) }
             return Set(last.keys).union(down + held).union(stalls.keys).compactMap(hub.knownChild).map { entry in
                 ShownProcess(entry, in: hub.id).with(last[entry.id], stalls[entry.id]?.first, in: hub)
@@ -138,7 +140,8 @@ extension ShownNode {
         node.isAnswering = report != nil
         node.health = report.map {
             ShownHealth(
-                cores: $0.cores, memoryBytes: $0.memoryBytes, storeLag: $0.storeLag, storeFault: $0.storeFault,
+                cores: $0.cores, memoryBytes: $0.memoryBytes, storeLag: $0.storeLag,
+                storeFault: $0.storeFault.map(ErrorText.shown),
                 isPartitioned: $0.isPartitioned, overloads: $0.overloads, strangers: $0.strangers)
         }
         return node
@@ -155,7 +158,7 @@ extension ShownProcess {
             process.isQuarantined = hold.isQuarantine
             process.failure?.retry = nil
         } else {
-            process.stalled = stall?.text
+            process.stalled = stall.map { ErrorText.afterColon($0.text) }
         }
         return process
     }
@@ -176,11 +179,13 @@ extension ShownProcess {
 
     private func pending(in hub: Hub) async -> (ShownPending?, fault: String?) {
         // Timers and sends are part of the state, so only an instance or a store can report them.
-        guard node != nil || state == .asleep else { return (nil, "it has no instance at the moment") }
+        guard node != nil || state == .asleep || isQuarantined == true else {
+            return (nil, "it has no instance at the moment")
+        }
         do {
             return (ShownPending(try await hub.pending(of: ChildID(id), deadline: ObservationLimits.timeout)), nil)
         } catch {
-            return (nil, AdminFault(error).message)
+            return (nil, ErrorText.shown(AdminFault(error).message))
         }
     }
 }

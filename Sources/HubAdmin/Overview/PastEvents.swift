@@ -16,7 +16,9 @@ extension [PastEvent] {
 extension ShownPastEvent {
     init(_ event: PastEvent) {
         let sort = PastEvent.Sort(rawValue: event.sort)
-        let bad: [PastEvent.Sort?] = [.died, .partitioned, .notMoved, .failed, .trapped, .quarantined, .duplicated]
+        let bad: [PastEvent.Sort?] = [
+            .died, .partitioned, .notMoved, .failed, .trapped, .quarantined, .duplicated, .gaveUp,
+        ]
         self.init(
             event: event.sort, time: ShownTime.text(event.time), node: event.node, hub: event.hub, id: event.id,
             count: event.count, text: Self.text(of: event, sort), isBad: bad.contains(sort))
@@ -39,9 +41,11 @@ extension ShownPastEvent {
         case .restarted: "\(who) restarted on \(node)"
         case .recovered: "\(who) went on at \(node) after a node was lost"
         case .moved: "\(who) moved from \(node) to \(detail)"
-        case .notMoved: "\(who) could not move from \(node) to \(detail)"
+        case .notMoved: "\(who) could not move from \(node) to \(ErrorText.afterColon(detail))"
         case .ended: "\(who) ended on \(node)"
-        case .failed: "\(id) failed\(event.count == 1 ? "" : " \(event.count) times") on \(node): \(detail)"
+        case .failed:
+            "\(id) failed\(event.count == 1 ? "" : " \(event.count) times") on \(node): \(ErrorText.shown(detail))"
+        case .gaveUp: "\(who) gave up on \(node)"
         case .trapped: "\(id) trapped in \(detail) on \(node)"
         case .quarantined: "\(id) is quarantined: \(detail)"
         case .duplicated: "\(who) ran twice, as after a partition; \(node) ended one instance"

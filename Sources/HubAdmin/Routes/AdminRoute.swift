@@ -103,7 +103,11 @@ extension [AdminRoute] {
                         "\(route.method) \(route.path) needs \(needed); this one has only `\(grant.options)`")
                 }
                 let request = try AdminRequest(request, context, of: route)
-                if route.method == .get { return try await route.answer(request, loggingTo: log) }
+                if route.method == .get {
+                    return try await ErrorText.$isHidden.withValue(request.access != .all) {
+                        try await route.answer(request, loggingTo: log)
+                    }
+                }
                 // A request that may change a state names its token in the entity's history.
                 return try await withHistoryOperator(request.tokenLabel) {
                     try await route.answer(request, loggingTo: log)

@@ -65,11 +65,11 @@ struct BulkRoutes: Sendable {
             throw AdminFault.bad("an erasure needs a condition in \"where\", or all=true")
         }
         var erasure = BulkErasure(terms)
-        erasure.includesStopped = try isOn("stopped")
+        // A client passes this for the nodes of 1.6, which otherwise leave stopped entities.
+        _ = try request.choice("stopped", ["true"])
         erasure.cancelsActivities = try isOn("cancelActivities")
         erasure.isPreview = try isOn("preview")
-        var page = try await hub.erasePage(of: kind, erasure, after: request["after"])
-        page.keepsHistory = hub.keepsHistory(of: kind)
+        let page = try await hub.erasePage(of: kind, erasure, after: request["after"])
         return try answer(page, to: request, "erased", erasure.isPreview ? .notExecuted : .unknown)
     }
 

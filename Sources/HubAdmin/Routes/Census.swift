@@ -23,6 +23,12 @@ final class Census: Sendable {
         }
         kinds.withLock { $0.formUnion(here.keys) }
         Gauge(label: "process_hub_failing_processes", factory: factory).record(counts.failing)
+        let quarantines = node.hubs.flatMap(\.quarantinesOfMembers)
+        for (sort, count) in [
+            "kind": quarantines.count { $0.child == nil }, "process": quarantines.count { $0.child != nil },
+        ] {
+            Gauge(label: "process_hub_quarantines", dimensions: [("of", sort)], factory: factory).record(count)
+        }
         Gauge(label: "process_hub_members", factory: factory).record(node.members.count)
         node.measureActivities()
     }

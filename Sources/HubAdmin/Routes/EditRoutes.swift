@@ -58,7 +58,7 @@ struct EditRoutes: Sendable {
     }
 
     private static func edit(in body: Data) throws -> StateEdit {
-        guard let text = ThisProgram.text(ofSaved: body), case .object(let fields) = try StateJSON(parsing: text.utf8)
+        guard let text = TextDecoder.text(of: body), case .object(let fields) = try StateJSON(parsing: text.utf8)
         else { throw AdminFault.bad("the body must be a JSON object") }
         let keys = ["revision", "state", "set", "asOf", "force"]
         if let unknown = Set(fields.keys).subtracting(keys).min() {

@@ -44,6 +44,7 @@ struct EntityRoutes: Sendable {
         var (hub, kind, fields, terms) = try query(request)
         terms.limit = try request.number("limit", in: 1...Limits.queryPage.most) ?? terms.limit
         terms.cursor = request["after"]
+        if request["limit"] == nil, terms.cursor == nil { terms.bound = Limits.wholeQuery }
         if let name = request["sort"] {
             guard let field = fields.firstIndex(where: { $0.name == name }) else { throw unknown(name, fields) }
             terms.sort = field

@@ -98,12 +98,14 @@ extension ShownProcess {
         self.init(
             id: entry.id.rawValue, kind: entry.kind.rawValue, hub: hub.rawValue, node: entry.host?.node.rawValue,
             epoch: entry.host.map { "\($0.epoch)" }, state: ProcessState(entry), failures: entry.failures,
-            tags: entry.tags.sorted(), metadata: entry.metadata.mapValues(JSONValue.init))
+            tags: entry.tags.sorted(), metadata: entry.metadata.mapValues(JSONValue.init),
+            hasGivenUp: entry.hasGivenUp ? true : nil)
+        if entry.quarantine != nil { isQuarantined = true }
     }
 }
 
 extension ProcessState {
     init(_ entry: RegistryEntry) {
-        self = entry.host != nil ? .running : entry.failures > 0 ? .failing : .waiting
+        self = entry.host != nil ? .running : entry.failures > 0 || entry.quarantine != nil ? .failing : .waiting
     }
 }

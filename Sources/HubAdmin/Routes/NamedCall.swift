@@ -24,6 +24,8 @@ struct NamedCall: Sendable {
     private let body: Body
     /// The idempotency key, with which a repeated request takes effect once.
     private let key: String?
+    /// When the first request with that key was made.
+    private let born: Date?
 
     init(_ request: AdminRequest, among hubs: KnownHubs) async throws {
         self.request = request
@@ -36,6 +38,13 @@ struct NamedCall: Sendable {
         // The header's draft standard puts the key in quotes, and most clients do not.
         key = try request.header("Idempotency-Key").map {
             $0.count > 1 && $0.hasPrefix("\"") && $0.hasSuffix("\"") ? String($0.dropFirst().dropLast()) : $0
+        }
+        born = try request.header("Idempotency-Key-Born").map { [key] text in
+            guard key != nil, let date = try? DateText.date(text) else {
+                throw AdminFault.bad(
+                    "Idempotency-Key-Born needs an Idempotency-Key, and a time such as 2030-01-31T14:07:12Z")
+            }
+            return date
         }
         data = try await request.data()
         body = try Body.decode(data)
@@ -61,7 +70,10 @@ struct NamedCall: Sendable {
                 return try await withoutAdmission { try await hub.call(method, of: id, arguments, orStart: spec) }
             }
             let owner = request.tokenName
-            result = if let key { try await withIdempotencyKey(key, owner: owner, call) } else { try await call() }
+            result =
+                if let key { try await withIdempotencyKey(key, owner: owner, born: born, call) } else {
+                    try await call()
+                }
         } catch let error as HubError {
             throw error
         } catch {

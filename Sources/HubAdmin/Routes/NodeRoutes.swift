@@ -102,6 +102,6 @@ extension ShownNode {
             weight: member.traits.weight.isFinite ? member.traits.weight : 0, service: member.serviceWord,
             processes: kinds.values.reduce(0, +),
             kinds: Dictionary(kinds.map { ($0.key.rawValue, $0.value) }, uniquingKeysWith: +),
-            address: member.address?.description, isSelf: isSelf)
+            address: member.address?.description, isSelf: isSelf, labels: member.traits.labels)
     }
 }

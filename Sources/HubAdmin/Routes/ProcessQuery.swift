@@ -42,8 +42,9 @@ struct ProcessQuery: Hashable, Sendable {
         var total = 0
         // Once `found` has been trimmed, ids above this one cannot be on the page.
         var last = ChildID?.none
+        var silent: String?
         for hub in try hubs.named(hub) {
-            for part in 0..<(isIndexed ? 1 : hub.partCount) {
+            for part in 0..<(isIndexed(in: hub) ? 1 : hub.partCount) {
                 for entry in candidates(in: hub, part) where matches(entry) {
                     total += 1
                     if after.map({ $0 < entry.id }) ?? true, last.map({ entry.id <= $0 }) ?? true {
@@ -66,8 +67,11 @@ struct ProcessQuery: Hashable, Sendable {
             let known = Set(found.filter { $1 == hub.id }.map(\.0.id))
             found += others.entries.filter { !known.contains($0.id) }.map { ($0, hub.id) }
             total &+= others.total
+            silent = silent ?? others.silent?.rawValue
         }
-        return page(of: found, total: total)
+        var answer = page(of: found, total: total)
+        answer.silent = silent
+        return answer
     }
 
     /// Trims `found` to one page and the id after it, which shows that more follow.
@@ -81,12 +85,14 @@ struct ProcessQuery: Hashable, Sendable {
     }
 
     /// Whether the hub can look the matches up directly, so that one pass replaces the scan of all parts.
-    private var isIndexed: Bool { tag != nil || state == .failing }
+    private func isIndexed(in hub: Hub) -> Bool {
+        tag != nil || (state == .failing && hub.quarantinesOfMembers.isEmpty)
+    }
 
     /// Uses the hub's lookup by tag or failure where possible, to avoid a full scan.
     private func candidates(in hub: Hub, _ part: Int) -> [RegistryEntry] {
         if let tag { return hub.knownChildren(tagged: tag) }
-        return isIndexed ? hub.failingChildren(atMost: .max) : hub.children(inPart: part)
+        return isIndexed(in: hub) ? hub.failingChildren(atMost: .max) : hub.children(inPart: part)
     }
 
     func matches(_ entry: RegistryEntry) -> Bool {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Foundation
 internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
@@ -20,7 +21,13 @@ struct ProcessRoutes: Sendable {
             },
             .get(one, query: names) {
                 let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
-                return .json(await entry.detailed(in: hub))
+                var process = await entry.detailed(in: hub)
+                // Arguments are the users' data, as states are.
+                if $0.access == .all, let arguments = await hub.arguments(of: ChildID(entry.id)) {
+                    process.arguments = try? JSONDecoder().decode(
+                        JSONValue.self, from: JSONEncoder.admin.encode(arguments))
+                }
+                return .json(process)
             },
             .get("\(one)/why", query: names) {
                 let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
@@ -38,12 +45,13 @@ struct ProcessRoutes: Sendable {
             .post("\(one)/call", query: names) { .json(try await NamedCall($0, among: hubs).answer()) }.scoped
                 .logged(as: AdminRoute.call),
             .post("\(one)/move", query: names) { try await move($0) },
-            .post("\(one)/restart", query: names) {
+            .post("\(one)/restart", query: names + ["fresh"]) {
                 _ = try await $0.body(NoBody.self)
+                let isFresh = try $0.choice("fresh", ["false", "true"])
                 let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
-                try await hub.restart(ChildID(entry.id))
+                try await hub.restart(ChildID(entry.id), fresh: isFresh)
                 var answer = hubs.changed(ChildID(entry.id), in: hub)
-                answer.startsOver = hub.startsOver(ChildID(entry.id))
+                answer.startsOver = hub.startsOver(ChildID(entry.id), isFresh: isFresh)
                 return .json(answer)
             },
         ]

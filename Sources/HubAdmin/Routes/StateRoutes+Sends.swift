@@ -29,12 +29,13 @@ extension StateRoutes {
                 letters += page.prefix(limit).map(ShownDeadLetter.init)
                 hasMore = hasMore || page.count > limit
             } catch {
-                answer.deadLettersFault = AdminFault(error).message
+                answer.deadLettersFault = ErrorText.shown(AdminFault(error).message)
             }
         }
         answer.deadLetters = letters
         answer.hasMoreDeadLetters = hasMore
-        answer.stuckSends = await stuck.map { ShownStuckSend($1, in: $0.id) }
+        answer.stuckSends = await stuck.sends.map { ShownStuckSend($1, in: $0.id) }
+        answer.silent = await stuck.silent?.rawValue
         return answer
     }
 
@@ -88,7 +89,7 @@ extension StateRoutes {
         // A node reports a limited number of sends. Try the listing's threshold first, or younger ones could hide this
         // one.
         for seconds in [AdminLimits.stuckSeconds, 0] {
-            for (hub, stuck) in await hubs.stuckSends(seconds: seconds) where stuck.send.id == id {
+            for (hub, stuck) in await hubs.stuckSends(seconds: seconds).sends where stuck.send.id == id {
                 try await hub.giveUp(send: id, of: stuck.sender)
                 return .json(ChangeAnswer())
             }
@@ -109,12 +110,17 @@ extension [Hub] {
 
     /// The stuck sends, the longest stuck first. Sends to system processes are left out: they cannot be given up, and a
     /// system process that accepts none is shown as failing.
-    func stuckSends(seconds: Int = AdminLimits.stuckSeconds) async -> [(Hub, StuckSend)] {
-        await withTaskGroup(of: [(Hub, StuckSend)].self) { group in
-            for hub in self { group.addTask { await hub.stuckSends(atLeast: .seconds(seconds)).map { (hub, $0) } } }
-            var all: [(Hub, StuckSend)] = []
-            for await found in group { all += found.filter { !$1.send.receiver.child.isSystem } }
-            return all.sorted { $0.1.time > $1.1.time }
+    ///
+    /// - Returns: also a member that did not answer.
+    func stuckSends(seconds: Int = AdminLimits.stuckSeconds) async -> (sends: [(Hub, StuckSend)], silent: NodeName?) {
+        await withTaskGroup(of: (Hub, (sends: [StuckSend], silent: NodeName?)).self) { group in
+            for hub in self { group.addTask { (hub, await hub.knownStuckSends(atLeast: .seconds(seconds))) } }
+            var (all, silent) = ([(Hub, StuckSend)](), NodeName?.none)
+            for await (hub, found) in group {
+                all += found.sends.filter { !$0.send.receiver.child.isSystem }.map { (hub, $0) }
+                silent = silent ?? found.silent
+            }
+            return (all.sorted { $0.1.time > $1.1.time }, silent)
         }
     }
 }

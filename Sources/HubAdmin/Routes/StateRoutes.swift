@@ -43,14 +43,22 @@ struct StateRoutes: Sendable {
                 try await hub.discard(state)
                 return .json(ChangeAnswer())
             },
-            .delete("/v1/replaced-states", query: ["hub"]) { request in
-                let all = try hubs.named(request.hub()).flatMap { hub in hub.replacedStates().map { (hub, $0) } }
-                for (hub, state) in all { try await hub.discard(state) }
-                return .json(DiscardAnswer(states: all.count))
+            .delete("/v1/replaced-states", query: ["hub"]) { try await discard($0) { $0.replacedStates() } },
+            .delete("/v1/forked-states", query: ["hub", "kind"]) { request in
+                let kind = request["kind"]
+                return try await discard(request) {
+                    $0.forkedStates().filter { kind == nil || $0.kind.rawValue == kind }
+                }
             },
             .post("\(one)/retry", query: ["hub"]) { try await retryDeadLetter($0) },
             .post("\(one)/give-up", query: ["hub", "of"]) { try await giveUp($0) },
         ]
+    }
+
+    private func discard(_ request: AdminRequest, _ states: (Hub) -> [SetAsideState]) async throws -> Response {
+        let all = try hubs.named(request.hub()).flatMap { hub in states(hub).map { (hub, $0) } }
+        for (hub, state) in all { try await hub.discard(state) }
+        return .json(DiscardAnswer(states: all.count))
     }
 
     private func list(_ request: AdminRequest) async throws -> AsidesAnswer {
@@ -89,7 +97,14 @@ struct StateRoutes: Sendable {
                     turns: state.turns, state: .init(value: value)))
         }
         // Prefer the state as its own type encodes it, and fall back to its untyped form.
-        return .json(try state.value.flatMap { try? encoded($0) } ?? encoded(state.plain))
+        if let data = state.value.flatMap({ try? encoded($0) }) ?? (try? encoded(state.plain)) { return .json(data) }
+        // With the answer around it, the state is too deep for Foundation.
+        guard case .object(var answer) = try StateJSON(parsing: encoded(0)) else {
+            return .json(try encoded(state.plain))
+        }
+        let value: any Encodable = state.value ?? state.plain
+        answer["state"] = try StateJSON(encoding: value)
+        return .json(Data(StateJSON.object(answer).text.utf8))
     }
 }
 

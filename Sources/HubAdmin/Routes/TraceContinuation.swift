@@ -3,20 +3,15 @@
 internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
-internal import Instrumentation
+internal import ProcessHub
 
-/// Middleware that continues the distributed trace named in a request's headers, such as `traceparent`. The program's
-/// tracing instrument parses them.
-struct TraceContinuation: RouterMiddleware, Extractor {
+/// Middleware that continues the distributed trace named in a request's headers, such as `traceparent`.
+struct TraceContinuation: RouterMiddleware {
     func handle(
         _ request: Request, context: AdminContext, next: (Request, AdminContext) async throws -> Response
     ) async throws -> Response {
-        var trace = ServiceContext.topLevel
-        InstrumentationSystem.instrument.extract(request.headers, into: &trace, using: self)
-        return try await ServiceContext.$current.withValue(trace.isEmpty ? nil : trace) {
+        try await withTrace(in: { HTTPField.Name($0).flatMap { request.headers[$0] } }, isTrusted: true) {
             try await next(request, context)
         }
     }
-
-    func extract(key: String, from headers: HTTPFields) -> String? { HTTPField.Name(key).flatMap { headers[$0] } }
 }

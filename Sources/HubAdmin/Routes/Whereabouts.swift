@@ -20,6 +20,7 @@ package struct Whereabouts: Codable, Hashable, Sendable {
     package var placement: String?
     /// The last failure, why the process may not run after a fatal error, and what it has long been waiting for.
     package var failure: ShownFailure?
+    package var hasGivenUp: Bool?
     package var held: String?
     package var stalled: String?
 
@@ -32,7 +33,7 @@ package struct Whereabouts: Codable, Hashable, Sendable {
         case moving
         /// Stays on its node, although the placement rules would not have started it there.
         case staying
-        /// Not running because it failed; it will be retried.
+        /// Not running because it failed. It will be retried, unless it has given up.
         case failing
         /// Not running at the moment.
         case waiting
@@ -50,12 +51,14 @@ extension Whereabouts {
             id: process.id, node: process.node, place: hub.home(of: id)?.rawValue,
             recorded: hub.specification(of: id)?.nodes.map(\.rawValue) ?? [], failures: process.failures,
             takers: hub.members.filter { $0.service == .inService && $0.traits.weight > 0 }.map(\.name.rawValue),
-            isHashed: hub.isHashed, isPartitioned: hub.isPartitioned, isAsleep: process.state == .asleep)
+            isHashed: hub.isHashed, isPartitioned: hub.isPartitioned, isAsleep: process.state == .asleep,
+            hasGivenUp: process.hasGivenUp == true, isQuarantined: process.isQuarantined == true)
         self.init(
             id: process.id, hub: process.hub, node: process.node, state: process.state, reason: facts.reason,
             place: facts.place, recorded: facts.recorded, failures: facts.failures, why: facts.why)
         placement = facts.why
         failure = process.failure
+        hasGivenUp = process.hasGivenUp
         held = process.held
         stalled = process.stalled
         if let trouble = process.trouble() {
@@ -77,13 +80,17 @@ extension Whereabouts {
         var isHashed = true
         var isPartitioned = false
         var isAsleep = false
+        var hasGivenUp = false
+        var isQuarantined = false
     }
 }
 
 extension Whereabouts.Facts {
     var reason: Whereabouts.Reason {
         if isAsleep { return .asleep }
-        guard let node else { return isPartitioned ? .partitioned : failures > 0 ? .failing : .waiting }
+        guard let node else {
+            return isPartitioned ? .partitioned : failures > 0 || isQuarantined ? .failing : .waiting
+        }
         guard let place else { return .staying }
         if place != node { return .moving }
         return recorded.contains(node) || !isHashed ? .placed : .hashed
@@ -102,6 +109,8 @@ extension Whereabouts.Facts {
             "\(id) runs on \(node): its start, a move or the hub's distribution placed it there."
         case .moving: "\(id) runs on \(node) but belongs\(target): it moves there as soon as it can."
         case .staying: "\(id) runs on \(node) and stays there: no move is planned."
+        case .failing where isQuarantined: "\(id) is not running: it is quarantined."
+        case .failing where hasGivenUp: "\(id) is not running: it has given up, and waits for a restart."
         case .failing:
             "\(id) is not running: it failed \(failures) times in a row. It is retried\(target) after a delay that "
                 + "grows with its failures, or at once by a restart."

@@ -102,6 +102,15 @@ extension StartFault {
         }
     }
 
+    /// Whether the process's own code has thrown or hung.
+    package var isOwn: Bool {
+        switch self {
+        case .initializerThrew: refusal == nil && unreadable == nil
+        case .timedOut: true
+        case .unknownKind, .undecodableArguments, .nodeLeaves: false
+        }
+    }
+
     /// The code and the reason, if the start failed because of a trap.
     package var trap: (code: HubError.Code, reason: String)? {
         refusal.flatMap { [.trapped, .quarantined].contains($0.code) ? $0 : nil }

@@ -9,7 +9,7 @@ package struct Copy: Hashable, Sendable {
     /// The number of finished method calls plus one, or 0 if they were not counted. While the child is starting or
     /// waiting to restart, the number of consecutive failures instead.
     package var version: UInt64
-    /// `false` if the instance is ending, and none follows it on this node.
+    /// `false` if the instance is ending, and none follows it on this node, or if the child has given up.
     package var goesOn: Bool
 
     package init(epoch: Epoch, status: Status, version: UInt64 = 0, goesOn: Bool = true) {
@@ -70,9 +70,15 @@ extension Copy {
     /// The epoch of the instance that runs here or is about to, or after a move that of the target's; `nil` if there is
     /// none.
     var livingEpoch: Epoch? {
-        if case .moved(_, let next) = status { next } else { status.hostsChild && goesOn ? epoch : nil }
+        if case .moved(_, let next) = status { return next }
+        return status.hostsChild && (goesOn || hasGivenUp) ? epoch : nil
     }
 
-    /// Whether the activation with this epoch has ended here and has no successor here.
-    package func hasEnded(_ epoch: Epoch) -> Bool { self.epoch == epoch && status == .idle }
+    /// Whether the child has failed too often, and waits for an operator. To 1.6 it waits for its restart.
+    var hasGivenUp: Bool { status == .idle && !goesOn && version > 0 }
+
+    /// Whether the activation with this epoch has ended here, and any successors here have failed too.
+    package func hasEnded(_ epoch: Epoch) -> Bool {
+        status == .idle && (self.epoch == epoch || (self.epoch > epoch && version > 0))
+    }
 }

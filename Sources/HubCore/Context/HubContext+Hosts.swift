@@ -24,9 +24,11 @@ extension HubContext {
         let content = ReadRow.Content.desired(
             kind, metadata: registry.metadata(of: slot), tags: registry.tags(of: slot), hosts: hosts
         )
-        var failures = hosts.isEmpty ? failures(of: slot) : 0
+        let failed = hosts.isEmpty ? failures(of: slot) : nil
+        var failures = failed?.count ?? 0
         if !traps.penalties.isEmpty { failures = max(failures, traps.penalties.children[id]?.count ?? 0) }
         var row = ReadRow(child: id, content: content, isComing: isComing, failures: failures)
+        row.failedOn = failed?.host
         row.isUnregistered = !registry.isRegistered(slot)
         step.publish(row)
         return hosts.isEmpty || isComing
@@ -49,15 +51,24 @@ extension HubContext {
         }
     }
 
-    /// The consecutive failures of a child that is not running, as reported by the member that will restart it.
-    private mutating func failures(of slot: Slot) -> Int {
-        var most: UInt64 = 0
+    /// The failure count of a child that is not running, and the member that will restart it.
+    mutating func failures(of slot: Slot) -> (count: Int, host: FailedHost)? {
+        var newest: KnownCopy?
         var walk = registry.walk(slot)
         while let known = registry.next(&walk) {
-            guard known.copy.status == .idle || known.copy.status == .starting else { continue }
-            if known.node == node || isMember(known) { most = max(most, known.copy.version) }
+            guard known.copy.status == .idle || known.copy.status == .starting, known.node == node || isMember(known)
+            else { continue }
+            if known.copy.epoch >= newest?.copy.epoch ?? .none { newest = known }
         }
-        return Int(clamping: most)
+        guard let newest, case let copy = newest.copy, copy.version > 0 else { return nil }
+        let stage: FailedHost.Stage = copy.hasGivenUp ? .gaveUp : copy.status == .idle ? .waiting : .starting
+        return (Int(clamping: copy.version), FailedHost(node: newest.node, epoch: copy.epoch, stage: stage))
+    }
+
+    /// The child's last instance, if the child has given up.
+    mutating func gaveUp(_ slot: Slot) -> Route? {
+        guard let host = failures(of: slot)?.host, host.stage == .gaveUp, hosts(of: slot).isEmpty else { return nil }
+        return Route(node: host.node, epoch: host.epoch)
     }
 
     mutating func hosts(of slot: Slot) -> [Route] { whereabouts(of: slot).hosts }

@@ -21,6 +21,7 @@ struct HubContext: Equatable, Sendable {
     /// The operations that this node decided as an owner.
     var decided = DecidedChunks()
     var traps = TrapWatch()
+    var failingKinds = FailingKinds()
     var restore = RestoreStatus()
 
     // What this node may do.
@@ -66,6 +67,7 @@ struct HubContext: Equatable, Sendable {
         candidates = Candidates(settings.distribution, node: node)
         hashRanges = HashRanges(node: node)
         quorum = QuorumWatch(settings.partition, minimumMembers: settings.minimumMembers)
+        quorum.mayFound = !settings.doubtsEmptyStart
         random = SeededGenerator(seed: seed)
     }
 }
@@ -85,7 +87,7 @@ struct Intake: Equatable, Sendable {
         case .sought(_, let children), .registered(_, let children), .follows(let children): children.count
         case .signals(let signals, _): signals.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .systemState,
-            .selfFenced,
+            .selfFenced, .kinds,
             .saving, .fitness, .votes, .hashRange, .unknown:
             1
         }
@@ -105,6 +107,8 @@ enum Due: Equatable, Sendable {
     case confirmation
     /// Stop waiting for the members' first reports.
     case firstReports
+    /// Report that this new node has no quorum, if it has still not found its cluster.
+    case founding
     case drain
     /// Renew the tombstones of declared children.
     case declared

@@ -18,8 +18,11 @@ package enum HubNote: Equatable, Sendable {
     case informed(Bool)
     case activated(InstanceID, Activation, ActivationCause)
     case deactivated(InstanceID, ExitReason)
-    /// The child reached the threshold of consecutive failures. It is still restarted.
-    case quarantined(ChildID, failures: Int)
+    /// The child reached the threshold of its failure count. It is still restarted.
+    case keepsFailing(ChildID, failures: Int)
+    /// The child has failed too often, and is not restarted until that is requested.
+    case gaveUp(ChildID, failures: Int)
+    case failingKind(KindNote)
     /// No member declares this local child any more.
     case undeclared(ChildID)
     /// Two activations conflicted, and the one under `kept` continues.
@@ -32,6 +35,8 @@ package enum HubNote: Equatable, Sendable {
     case childMoved(ChildID, from: NodeName, to: NodeName)
     /// The child keeps running on this node.
     case moveFailed(ChildID, to: NodeName, SealFault)
+    /// The only state of a child that has no instance was discarded. The sends in it must still be delivered.
+    indirect case stateDropped(ChildID, ProcessKind, HandedState)
     /// A move waits until its instance is ready.
     case moveDeferred(ChildID, to: NodeName, atMost: Duration)
     /// A member joined or left. Emitted once for each `MemberMoment`.

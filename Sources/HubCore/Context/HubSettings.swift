@@ -6,6 +6,8 @@ package struct HubSettings: Sendable {
     /// The kinds this node can run; `nil` if that is only discovered when a child starts.
     package var kinds: Set<ProcessKind>?
     package var restarts = RestartSettings()
+    /// The restart settings of the kinds that have their own.
+    package var kindRestarts: [ProcessKind: RestartSettings] = [:]
     /// Identifies the build of the application that this node runs.
     package var release = Release(0)
     /// Whether an external service grants each child to one node.
@@ -37,6 +39,8 @@ package struct HubSettings: Sendable {
     }
     package var migration: any MigrationStrategy = HotSwap()
     package var partition: any PartitionStrategy = Divergence()
+    /// Whether a node without states must not take itself for the whole cluster. See ``MemberView/mayFound``.
+    package var doubtsEmptyStart = false
     /// A multiplier for membership timeouts, for nodes that are far apart.
     package var distance = 1.0
     /// Nothing starts until this many members have joined.
@@ -59,6 +63,12 @@ package struct HubSettings: Sendable {
     package var takeoverMargin: Duration { partition.takeoverMargin * distance }
 
     package func startDeadline(of kind: ProcessKind) -> Duration { startDeadlines[kind] ?? startDeadline }
+
+    package func restarts(of kind: ProcessKind) -> RestartSettings {
+        var own = kindRestarts[kind] ?? restarts
+        if kind.isSystem { own.giveUpAfter = nil }  // Sends and jobs rely on the library's own processes.
+        return own
+    }
 }
 
 /// Strategies cannot be compared, so equality ignores them.
@@ -74,7 +84,8 @@ extension HubSettings: Hashable {
             && left.registry == right.registry && left.hasReplicas == right.hasReplicas && left.release == right.release
             && left.sharesStore == right.sharesStore && left.entities == right.entities
             && left.savedKinds == right.savedKinds && left.fitness == right.fitness
-            && left.unregisteredKinds == right.unregisteredKinds
+            && left.unregisteredKinds == right.unregisteredKinds && left.doubtsEmptyStart == right.doubtsEmptyStart
+            && left.kindRestarts == right.kindRestarts
     }
 
     package func hash(into hasher: inout Hasher) {

@@ -4,8 +4,9 @@
 package struct ReadRow: Equatable, Sendable {
     package var child: ChildID
     package var content: Content
-    /// The number of consecutive failures, while the child is not running.
+    /// The failure count, while the child is not running.
     package var failures: Int
+    package var failedOn: FailedHost?
     /// The host is a move target that has not yet reported the child as running.
     package var isComing: Bool
     /// The child is gone because its start failed. Readers of its events wait for the next start.

@@ -110,6 +110,17 @@ package struct RosterNews: Equatable, Sendable {
     package var evacuated: [UInt64] = []
     /// What the sender knows of the replica stores' directories. They are saved in a record of their own.
     package var writeCounts: [WriteCount] = []
+    /// Whether the sender's directory has got its share of the states. It is not saved.
+    package var share = Share.complete
+
+    /// What a directory has of the cluster's states.
+    package enum Share: UInt8, Sendable {
+        case complete = 0
+        /// It is new, or has handed its states over before, and may not have got any since.
+        case behind = 1
+        /// It was the only directory, and has not yet copied its states to another.
+        case sole = 2
+    }
 
     package init(
         own: ReplicaStore, era: Stamp, replicaStores: [ReplicaStore], retired: [UInt64], replaced: [UInt64] = []

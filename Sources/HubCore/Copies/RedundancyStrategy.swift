@@ -116,3 +116,8 @@ extension RedundancyStrategy where Self == ReplicatedInstances {
         ReplicatedInstances(.max, model: model, signal: signal)
     }
 }
+
+extension RedundancyStrategy {
+    /// Whether other nodes keep an instance of a process.
+    package var hasSpareInstances: Bool { !(self is SingleInstance) && (self as? ReplicatedInstances)?.copies != 1 }
+}

@@ -2,12 +2,11 @@
 
 // Describes for users what a crash loses under a hub's settings.
 extension DurabilitySettings {
-    /// Whether other nodes keep an instance of a process.
-    package var hasSpareInstances: Bool { hasReplicas && (redundancy as? ReplicatedInstances)?.copies != 1 }
-
     /// What a process of a kind may lose when its node crashes, in words.
     package func crashCost(of kind: ProcessKind) -> String {
-        guard store != .none || hasSpareInstances else { return "all its state: the hub has no store and no replicas" }
+        guard store != .none || redundancy.hasSpareInstances else {
+            return "all its state: the hub has no store and no replicas"
+        }
         guard let policy = kinds[kind], policy.hasState else {
             return "all its state: the kind does not conform to \(store == .none ? "Replicated" : "Handover")"
         }

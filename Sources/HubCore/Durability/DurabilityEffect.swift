@@ -129,6 +129,8 @@ package enum DurabilityNote: Equatable, Sendable {
     case directoryWentBack
     case merged(ChildID, states: Int)
     case setAside(AsideEntry)
+    /// The shared store has refused a replaced instance's last changes. No reply has acknowledged them.
+    case refusedStateDropped
     /// A state that was set aside is lost, because too many are kept in memory.
     case asideDropped(AsideEntry)
     case tooFewNodes(processes: Int)

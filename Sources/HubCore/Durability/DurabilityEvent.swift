@@ -63,6 +63,8 @@ package enum DurabilityEvent: Sendable {
     case replyWaits(SnapshotStreamID, Ticket, changed: UInt64)
     /// The instance's last state records that the process is stopped.
     case stopping(SnapshotStreamID)
+    /// The instance's body has thrown, and its last state follows. `changed` is as in `took`.
+    case failing(SnapshotStreamID, changed: UInt64)
     /// The instance lost quorum, so its waiting replies fail.
     case suspended(SnapshotStreamID)
     /// Another instance of the same process has won. This one saves nothing more, and its last state is offered to the
@@ -147,6 +149,8 @@ package struct Activating: Equatable, Sendable {
     package var own: HandedState?
     /// `own` came straight from an instance that served until then.
     package var isHandedOver = false
+    /// See ``StartOrder/isFresh``.
+    package var isFresh = false
 
     package init(_ child: Child, under epoch: Epoch, own: HandedState? = nil) {
         self.child = child
@@ -187,4 +191,7 @@ package struct StoredDurability: Sendable {
     package var discarded: [String] = []
 
     package init() {}
+
+    /// Whether the directory has been part of a cluster that has saved a state.
+    package var hasStates: Bool { roster.map { $0.news.era != .zero } ?? false }
 }

@@ -70,6 +70,8 @@ extension DurabilityMachine {
         if current[stream.child.id] == stream.id { current[stream.child.id] = nil }
         // Its successor may have sent a state while it ended.
         updateStandby(of: stream.child.id)
+        // The node may leave at once. The members would take its directory for lost unless they hear otherwise first.
+        if repair.isEvacuated, streams.isEmpty { closeGaps() }
         guard lingering.remove(stream.id) != nil, lingering.isEmpty else { return }
         for ticket in flushes { effects.append(.finished(ticket, nil)) }
         flushes = []

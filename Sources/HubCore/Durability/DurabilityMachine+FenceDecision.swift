@@ -107,10 +107,10 @@ extension DurabilityMachine {
         if case .lookup(let ticket, let wanted) = fence.purpose {
             close(number)
             if choice.winner == nil { replicaCache.dropPossibleForks(of: child.id) }
-            return effects.append(.recovered(ticket, find(wanted, choice, in: fence)))
+            return effects.append(.recovered(ticket, find(wanted, choice, in: fence, silent: silent)))
         }
-        // The host's own state has won, without a conflict.
-        let isOwn = choice.losers.isEmpty && fence.chosen == nil && choice.winner?.point == fence.own?.point
+        // The host's own state has won.
+        let hasWon = fence.chosen == nil && choice.winner?.point == fence.own?.point
         // So many are silent that they may hold all copies of a newer state.
         let isUnclean = silent.count >= wantedCopies(of: child)
         if isUnclean, !fence.activating.isHandedOver, settings.store != .shared {
@@ -129,37 +129,49 @@ extension DurabilityMachine {
             && choice.winner.map { $0.version == fence.storedVersion } == true
 
         if let id = fence.stream {
-            close(number)
+            if streams[id] == nil { close(number) }
             return change(id) { machine, stream in
-                stream.fence.number = nil
                 // If another instance has run and stopped since the last fence, this instance must restart even if it
                 // has saved nothing. It lacks what the other one knew about calls and sends that have already run.
                 let last = stream.fence.decidedEpoch
                 let hasMissedStop = last != .none && fence.found.contains { $0.isErased && $0.epoch > last }
-                guard isOwn, !hasMissedStop else {
+                stream.replicas.failed = fence.failed.subtracting([machine.node])
+                var resolving = Fence.Resolving(choice: choice, fenced: fenced, isUnclean: isUnclean)
+                if hasWon, choice.losers.isEmpty, !hasMissedStop {
+                    return machine.goOn(&stream, after: number, resolving)
+                }
+                let heads = (choice.winner.map { [$0] } ?? []) + choice.losers
+                let rivals = heads.filter { $0.point != fence.own?.point }
+                guard fence.chosen == nil, !hasMissedStop, !rivals.isEmpty,
+                    let victory = machine.victory(of: stream, over: rivals, among: fence.found)
+                else {
+                    machine.close(number)
                     stream.isErased = choice.winner == nil
                     return machine.outdate(&stream)
                 }
-                stream.replicas.failed = fence.failed.subtracting([machine.node])
-                machine.serve(&stream, fenced, isRepeated: fence.reach != nil, isUnclean: isUnclean)
+                resolving.choice = victory
+                resolving.fenced.lineage = machine.lineage(after: victory, fence, silent: silent.count)
+                machine.resolve(number, resolving)
             }
         }
-        guard choice.losers.isEmpty else { return resolve(number, choice, fenced) }
+        if let recovery = fallBack(fence, choice, fenced) { return finish(number, recovery) }
+        guard choice.losers.isEmpty else { return resolve(number, Fence.Resolving(choice: choice, fenced: fenced)) }
         let isUnbroken = policy.isSynchronous && !policy.isConcurrent && !isUnclean && fence.chosen == nil
         finish(
-            number, isOwn && fence.own != nil ? .keepOwn(fenced) : .run(choice.winner, isUnbroken: isUnbroken, fenced))
+            number, hasWon && fence.own != nil ? .keepOwn(fenced) : .run(choice.winner, isUnbroken: isUnbroken, fenced))
     }
 
-    private func find(_ wanted: Fence.Wanted, _ choice: StateChoice, in fence: Fence) -> Recovery {
+    private func find(_ wanted: Fence.Wanted, _ choice: StateChoice, in fence: Fence, silent: [NodeName]) -> Recovery {
         switch wanted {
         case .state: .found(choice.winner)
         case .stateOrTombstone: .found(choice.winner ?? choice.stop)
-        case .events: stateForReaders(choice, in: fence)
+        case .events: stateForReaders(choice, in: fence, hasHeardAll: silent.isEmpty)
         }
     }
 
     private mutating func lineage(after choice: StateChoice, _ fence: Fence, silent: Int) -> Lineage {
         beginFirstEra()
+        if silent == 0 { catchUpIfAllAreBehind() }
         let child = fence.activating.child
         let replicas = replicas(of: child, without: fence.failed.subtracting([node]))
         let id = Lineage.ID(fence.epoch.stamp, number: 0, copies: copies(of: child, on: replicas))

@@ -4,8 +4,9 @@
 // ``ReplicaStoreRoster`` lists the replica stores that are asked, and its gaps are those that are missing or leaving.
 //
 // If states have *w* copies, a fence has met every acknowledged state when fewer than *w* replica stores are silent.
-// Otherwise the host waits, and may then make an *unclean failover*: it goes on from the best state in reach, in a new
-// lineage. A state that it has missed then shows as a fork, and is not overwritten.
+// Otherwise the host waits. If the copies cannot return, or under `.divergence`, it then makes an *unclean failover*: it
+// goes on from the best state in reach, in a new lineage. A state that it has missed then shows as a fork, and is not
+// overwritten.
 //
 // A fence has a `stream` if its instance already runs, and a `reach` if it repeats an earlier fence for new members.
 extension DurabilityMachine {
@@ -13,7 +14,7 @@ extension DurabilityMachine {
     func progressAmongMembers(of fence: Fence, unheard: [NodeName]) -> FenceProgress {
         // This node's memory is always asked, because the instance relies on its own promise.
         if unheard.contains(node) { return .waits(until: .distantFuture) }
-        guard isMajority(fence.answered.count + fence.failed.count) else {
+        guard isMajority(fence.answered.union(fence.failed)) else {
             let end = fence.began.advanced(by: Limits.copySearch)
             return now < end && placement.hasQuorum
                 ? .waits(until: end) : .blocked("it waits for \(awaited(by: fence))")
@@ -33,7 +34,11 @@ extension DurabilityMachine {
         // With directories, finding no state may mean that a silent node has the only copy. A state that a lone node
         // saved gets its second copy only from the first repair.
         let isEmpty = settings.store == .local && fence.stream == nil && fence.own == nil && fence.found.isEmpty
-        let mayMissOnlyCopy = isEmpty && repair.hasOnlyCopies && !members.isEmpty
+        // A state that has just moved here proves nothing: its source may have been waiting for the same directory.
+        let hasJustMoved = fence.activating.isHandedOver && fence.reach == nil
+        let mayMissOnlyCopy =
+            (isEmpty && repair.hasOnlyCopies && !members.isEmpty)
+            || (unheard > 0 && !haveAllStates(fence.answered) && (hasJustMoved || !hasLikelyNewestState(fence)))
         // A stop erases all states up to a fenced epoch. So a side that may be losing quorum must not complete a fence
         // for a new epoch.
         let needsMajority =
@@ -44,7 +49,9 @@ extension DurabilityMachine {
             return .decides(silent: silent.sorted())
         }
 
-        let why = fence.fault ?? "members that may have its state are not responding: " + Self.list(silent)
+        let why =
+            fence.fault ?? "members that may have its state are not responding: \(Self.list(silent)). If they are gone "
+            + "for good, run `phub reset-size`"
         let end = fence.began.advanced(by: Limits.copySearch)
         // A replica store that is a member again is missing until it has introduced itself.
         let isArriving = gaps.contains {
@@ -55,22 +62,21 @@ extension DurabilityMachine {
         if doubt(about: fence) != nil { return now < end ? .waits(until: end) : .blocked(why) }
         // The instance needs a new epoch, because waiting would deadlock: the missing replica store leaves the roster
         // only once this instance has all its copies.
-        if fence.reach != nil, unheard < needed, settings.forbidsUncleanFailover || !hasLikelyNewestState(fence) {
+        if fence.reach != nil, unheard < needed, settings.waitsForDirectories || !hasLikelyNewestState(fence) {
             return .needsEpoch
         }
         // Members come into view one by one when this node joins, or a partition heals.
         let quiet =
             view?.isPartial == true ? end : min(end, self.members.changedAt.advanced(by: Limits.copyPresumption))
         let mayAppear = now < quiet && gaps.contains { $0.gap.way == .silent }
-        if settings.forbidsUncleanFailover { return mayAppear ? .waits(until: quiet) : .blocked(why) }
+        if settings.waitsForDirectories { return mayAppear ? .waits(until: quiet) : .blocked(why) }
         if hasLikelyNewestState(fence) { return .decides(silent: silent.sorted()) }
         // Without directories, a member that has ended took its copies with it.
         guard settings.store == .local else {
             if mayAppear { return .waits(until: quiet) }
             // Having found a copy proves nothing: the old host may have continued with another replica.
-            let isSynchronous = settings.kinds[fence.activating.child.kind]?.isSynchronous == true
-            let mayAnswer = (clusterSize != nil && !members.isEmpty) || gaps.contains { mayReturn(after: $0.gap) }
-            return isSynchronous && mayAnswer ? .blocked(why) : .decides(silent: silent.sorted())
+            let mayAnswer = (settings.waitsForCopies && !members.isEmpty) || gaps.contains { mayReturn(after: $0.gap) }
+            return mayAnswer ? .blocked(why) : .decides(silent: silent.sorted())
         }
         /// Wait for the directories that vanished recently, without leaving or handing over their states.
         let awaited = gaps.filter {
@@ -87,7 +93,7 @@ extension DurabilityMachine {
     /// and the view or the quorum may be out of date. It ends when the silent members answer or are declared dead.
     private func doubt(about fence: Fence) -> ViewDoubt? {
         let heard = fence.answered.union(fence.failed)
-        guard isMajority(heard.count) else { return .noMajority }
+        guard isMajority(heard) else { return .noMajority }
         let replicaStores = Set(roster.replicaStores.filter { roster.gaps[$0.id]?.isEvacuated != true }.map(\.name))
         guard replicaStores.count(where: heard.contains) * 2 <= replicaStores.count else { return nil }
         let awaitsMember = audience.contains {

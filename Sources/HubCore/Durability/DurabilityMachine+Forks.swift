@@ -3,7 +3,8 @@
 // Resolves forks, and manages the states that lose them.
 //
 // Two states fork if each may have updates that the other lacks. A fence finds the fork and picks a winner. Nothing
-// replaces the losing state until the process's kind has merged it, or it is set aside.
+// replaces the losing state until the process's kind has merged it, or it is set aside. A running instance goes on if
+// its state wins and nothing is merged into it. Otherwise it restarts, and its successor's fence resolves the fork.
 
 /// A state that lost a fork and was not merged, or that an operator has replaced.
 package struct AsideEntry: Equatable, Sendable {
@@ -55,12 +56,38 @@ struct Asides: Sendable {
 extension DurabilityMachine {
     /// Begins to resolve the fork that fence `number` has found, by asking the kind to merge the states. A state that
     /// an operator restores is not merged.
-    mutating func resolve(_ number: UInt64, _ choice: StateChoice, _ fenced: Fenced) {
+    mutating func resolve(_ number: UInt64, _ resolving: Fence.Resolving) {
+        let choice = resolving.choice
         guard let fence = fences.open[number], let winner = choice.winner else { return }
-        fences.open[number]?.resolving = Fence.Resolving(choice: choice, fenced: fenced)
+        fences.open[number]?.resolving = resolving
         guard fence.chosen == nil else { return merged(number, nil) }
         effects.append(
             .merge(number, fence.activating.child, mine: winner.state, theirs: choice.losers.map(\.state)))
+    }
+
+    /// Chooses between a running instance's state and the `found` ones, which include its `rivals`.
+    ///
+    /// - Returns: `nil` unless its own state wins, and leaves exactly the rivals as losers.
+    func victory(of stream: SnapshotStream, over rivals: [FoundCopy], among found: [FoundCopy]) -> StateChoice? {
+        // Turns that were never acknowledged must not outweigh another state's acknowledged ones.
+        guard let own = stream.contender, !stream.isEnded, stream.rows.isEmpty,
+            !stream.policy.isSynchronous || (stream.isLatestReplicated && settings.store != .shared)
+        else { return nil }
+        let choice = StateChoice(among: found, own: own)
+        return choice.winner?.point == own.point && choice.losers.map(\.point) == rivals.map(\.point) ? choice : nil
+    }
+
+    /// Ends the fence of a running instance whose state has won. Its next snapshots replace the losers.
+    mutating func goOn(_ stream: inout SnapshotStream, after number: UInt64, _ resolving: Fence.Resolving) {
+        let isRepeated = fences.open[number]?.reach != nil
+        close(number)
+        stream.fence.number = nil
+        for loser in resolving.choice.losers {
+            stream.lineage?.name(loser.point)
+            stream.lineage?.unchangedSince = nil
+            replicaCache.dropPossibleFork(of: stream.child.id, at: loser.point)
+        }
+        serve(&stream, resolving.fenced, isRepeated: isRepeated, isUnclean: resolving.isUnclean)
     }
 
     /// Handles the result of a merge. With `nil`, the losers are set aside on all members, and the winner continues.
@@ -68,6 +95,7 @@ extension DurabilityMachine {
         guard let fence = fences.open[number], let resolving = fence.resolving, var winner = resolving.choice.winner
         else { return }
         if let state {
+            if fence.stream != nil { return change(fence.stream) { $0.outdate(&$1) } }
             winner.state = state
             effects.append(.tell(.merged(fence.child, states: resolving.choice.losers.count)))
             return finish(number, .run(winner, isUnbroken: false, resolving.fenced))
@@ -88,11 +116,14 @@ extension DurabilityMachine {
 
     /// Handles the store's answer to setting a state aside, and ends fence `number` once all its losers are stored.
     mutating func handleAsideWrite(_ id: String, of number: UInt64, _ answer: StoreAnswer) {
+        let stream = fences.open[number]?.stream
         if case .failed(let why) = answer {
+            if stream != nil { return change(stream) { $0.outdate(&$1) } }
             return finish(number, .unreachable("a state that forks from it cannot be set aside: \(why)"))
         }
         fences.open[number]?.resolving?.unwritten.remove(id)
         guard let resolving = fences.open[number]?.resolving, resolving.unwritten.isEmpty else { return }
+        if stream != nil { return change(stream) { $0.goOn(&$1, after: number, resolving) } }
         finish(number, .run(resolving.choice.winner, isUnbroken: false, resolving.fenced))
     }
 

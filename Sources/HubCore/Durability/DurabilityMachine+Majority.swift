@@ -7,7 +7,12 @@
 // `clusterSize` is `nil` in any other hub. A *synchronous* kind replies only after its change is saved.
 
 extension DurabilityMachine {
-    func isMajority(_ count: Int) -> Bool { clusterSize.map { count * 2 > $0 } ?? true }
+    func isMajority(_ nodes: Set<NodeName>) -> Bool {
+        clusterSize.map { (nodes.count - members.uncounted.count(where: nodes.contains)) * 2 > $0 } ?? true
+    }
+
+    /// Whether the member counts for the cluster's size.
+    func isCounted(_ member: Member) -> Bool { !settings.countsOnlyHosts || member.traits.weight > 0 }
 
     /// Returns how many copies of a state, including the host's, must exist before the child replies, sends or
     /// publishes.
@@ -20,8 +25,10 @@ extension DurabilityMachine {
     /// Caps the configured number at a majority, and at the number of members that may be able to hold the kind.
     private func requiredCopies(of kind: ProcessKind, configured: Int) -> Int {
         guard let size = clusterSize, settings.kinds[kind]?.isSynchronous == true else { return 1 }
-        let present = view?.members.count { $0.name != node && heldKinds(of: $0)?.contains(kind) == false } ?? 0
-        let lost = min(members.lostKinds.values.count { !$0.contains(kind) }, max(0, size - placement.present.count))
+        let present =
+            view?.members.count { $0.name != node && isCounted($0) && heldKinds(of: $0)?.contains(kind) == false } ?? 0
+        let missing = size - (placement.present.count - members.uncounted.count)
+        let lost = min(members.lostKinds.values.count { !$0.contains(kind) }, max(0, missing))
         return max(1, min(configured, size / 2 + 1, size - present - lost))
     }
 
@@ -33,9 +40,11 @@ extension DurabilityMachine {
     /// Remembers which kinds the lost members could hold. Call this before `view` is replaced.
     mutating func noteLostKinds(in new: MemberView) {
         guard let size = clusterSize else { return }
-        members.lostKinds = members.lostKinds.filter { !new.contains($0.key) && new.members.count < size }
+        members.lostKinds = members.lostKinds.filter {
+            !new.contains($0.key) && new.members.count(where: isCounted) < size
+        }
         for member in view?.members ?? []
-        where !new.contains(member.name) && members.lostKinds.count < Limits.lostMembers {
+        where !new.contains(member.name) && isCounted(member) && members.lostKinds.count < Limits.lostMembers {
             if new.departure(of: member.name, member.incarnation) != .left {
                 members.lostKinds[member.name] = heldKinds(of: member)
             }
@@ -49,10 +58,9 @@ extension DurabilityMachine {
         return view.members.count { $0.service != .draining && heldKinds(of: $0)?.contains(kind) != false } < required
     }
 
-    /// Returns whether to wait for a missing node that kept states only in memory. A node that fell silent recently may
-    /// just be cut off, and still have its states.
+    /// Returns whether to wait for a missing node that kept states only in memory. A silent node may just be cut
+    /// off, and still have its states.
     func mayReturn(after gap: ReplicaStoreRoster.Gap) -> Bool {
-        clusterSize != nil && settings.store == .none && gap.way == .silent && !gap.isEvacuated
-            && gap.since.duration(to: now) < settings.formerMembersTime
+        settings.waitsForCopies && settings.store == .none && gap.way == .silent && !gap.isEvacuated
     }
 }

@@ -20,8 +20,7 @@ extension DurabilityMachine {
         }
     }
 
-    /// Handles an offered state on the host. If the instance does not dominate it, the instance restarts, and the next
-    /// fence chooses between the two states.
+    /// Handles an offered state on the host. If the instance does not dominate it, a fence chooses between the two.
     mutating func judge(possibleFork copy: FoundCopy, from peer: NodeName, _ stream: inout SnapshotStream) {
         guard stream.policy.hasState, !stream.isEnded, copy.hasState else { return }
         guard stream.status == .serving, stream.everything?.dominates(copy) == true else {
@@ -29,12 +28,26 @@ extension DurabilityMachine {
             replicaCache.addPossibleFork(copy, of: stream.child.id)
             watchReplicaCache()
             if let fence = stream.fence.number { fences.open[fence]?.add(copy) }
-            if stream.status == .serving { outdate(&stream) }
+            if stream.status == .serving { resolve(possibleFork: copy, &stream) }
             return
         }
         // The peer may drop its copy only when the state that dominates it would survive this node.
         guard stream.isLatestReplicated || stream.source.isCopied(0) else { return }
         if peer == node { replicaCache.dropPossibleFork(of: stream.child.id, at: copy.point) }
         send(.dominated(stream.child.id, copy.point), to: peer)
+    }
+
+    /// Restarts the instance if the offered state wins. Otherwise that state is resolved by a fence that asks nobody,
+    /// unless one is open already.
+    private mutating func resolve(possibleFork copy: FoundCopy, _ stream: inout SnapshotStream) {
+        guard let lineage = stream.lineage, let choice = victory(of: stream, over: [copy], among: [copy]) else {
+            return outdate(&stream)
+        }
+        guard stream.fence.number == nil else { return }
+        var fence = Fence(.repeated(stream.id), Activating(stream.child, under: stream.epoch), own: nil, at: now)
+        fence.reach = stream.fence.reach
+        let number = open(fence)
+        stream.fence.number = number
+        resolve(number, Fence.Resolving(choice: choice, fenced: Fenced(lineage: lineage, reach: stream.fence.reach)))
     }
 }

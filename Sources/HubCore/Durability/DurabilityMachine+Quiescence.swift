@@ -6,7 +6,7 @@ extension DurabilityMachine {
     /// without a store. Two much longer waits do not count: for the repair of stores on disk, and of a lone node for a
     /// second one.
     package var isReplacingReplicaStores: Bool {
-        settings.hasReplicas && settings.store == .none && !settings.forbidsUncleanFailover && placement.hasQuorum
+        settings.hasReplicas && settings.store == .none && placement.hasQuorum
             && !missingReplicaStores.isEmpty && roster.replicaStores.count - missingReplicaStores.count > 1
             && !awaitsLostReplicaStores
     }

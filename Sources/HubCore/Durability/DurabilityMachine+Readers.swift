@@ -7,7 +7,7 @@
 extension DurabilityMachine {
     /// Returns the newest state that the next wake is sure to find. `fence` is the lookup with the stores' answers, and
     /// `choice` the best state among them.
-    func stateForReaders(_ choice: StateChoice, in fence: Fence) -> Recovery {
+    func stateForReaders(_ choice: StateChoice, in fence: Fence, hasHeardAll: Bool) -> Recovery {
         guard let newest = choice.winner, let kind = newest.child?.kind, settings.kinds[kind]?.isSynchronous != false
         else { return .found(choice.winner) }
         switch settings.store {
@@ -17,7 +17,8 @@ extension DurabilityMachine {
             let saved = fence.found.filter { $0.isErased || $0.version == fence.storedVersion }
             return .found(StateChoice(among: saved).winner)
         case .local:
-            let confirmed = fence.lastConfirmed(upTo: newest)
+            // A repair copies the states of unanswered calls too, and a silent directory may have a later instance's.
+            let confirmed = hasHeardAll ? fence.lastConfirmed(upTo: newest) : nil
             return confirmed?.number == newest.number ? .found(newest) : .unconfirmed(newest, confirmed: confirmed)
         }
     }

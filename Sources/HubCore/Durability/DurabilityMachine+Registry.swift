@@ -35,6 +35,7 @@ extension DurabilityMachine {
 
     /// Writes a tombstone for the child's states up to `stamp`, or remembers the stop in memory if there is no store.
     mutating func erase(_ child: ChildID, at stamp: Stamp) {
+        dropFallback(of: child)
         guard settings.store != .none else { return replicaCache.noteStop(of: child, at: stamp) }
         effects.append(.store(.none, .erase(child, at: stamp)))
         countWrite()
@@ -46,6 +47,7 @@ extension DurabilityMachine {
         var notices = HostNotices()
         for row in rows {
             let kept = replicaCache[row.child]
+            if row.end != nil || row.host.map({ $0.node != node }) == true { dropFallback(of: row.child) }
             if case .desired(_, let metadata, let tags, _) = row.content {
                 if hasSleepers { revise(row.child, metadata: metadata, tags: tags) }
                 reviewCopy(kept, ofRegistered: row, &notices)

@@ -58,8 +58,9 @@ extension DurabilityMachine {
         }
         if repair.pass?.ticket == nil { repair.pass = nil }
         repair.nextAt = nil
-        // A restarting node gets time to return.
-        if staying.contains(where: { $0.name == node }) { repairLater(by: settings.formerMembersTime) }
+        // A restarting node gets time to return, unless the states are waiting for their second copy.
+        let pause = roster.share == .sole && staying.count > 1 ? Limits.copyRetry : settings.formerMembersTime
+        if staying.contains(where: { $0.name == node }) { repairLater(by: pause) }
         switch repair.pass?.step {
         case .offering(let peer, _), .sending(let peer):
             if !staying.contains(where: { $0.name == peer }) { exclude(peer) }
@@ -140,8 +141,9 @@ extension DurabilityMachine {
     private mutating func begin(_ pass: Repair.Pass) {
         repair.pass = pass
         // The state of a child that does not sleep is copied by its instance. A node that leaves cannot rely on that,
-        // because the instance's host may fail first.
-        guard hasSleepers || pass.ticket != nil, homes(besides: []).hasPeers || pass.needsPeers else {
+        // because the instance's host may fail first. Nor can one that was alone, whose children may not run yet.
+        guard hasSleepers || pass.ticket != nil || roster.share == .sole, homes(besides: []).hasPeers || pass.needsPeers
+        else {
             return endPass()
         }
         readPage()
@@ -255,6 +257,9 @@ extension DurabilityMachine {
         if fault == nil, hasPeers, hasSleepers { effects.append(.tell(.repaired(copied: pass.sent))) }
         if let ticket = pass.ticket {
             repair.isEvacuated = fault == nil && hasPeers
+            if repair.isEvacuated {
+                if roster.share == .sole { setShare(.complete) } else { saveRoster() }
+            }
             closeGaps()
             let child = pass.page.first?.child ?? pass.last ?? ""
             return effects.append(.finished(ticket, fault.map { Unfinished(child: child, why: $0) }))
@@ -264,6 +269,7 @@ extension DurabilityMachine {
             return repairLater(by: max(settings.formerMembersTime, Limits.repairRetry))
         }
         if hasPeers { repair.hasOnlyCopies = false }
+        if hasPeers, roster.share == .sole { setShare(.complete) }
         for id in pass.gaps { roster.gaps[id]?.isRepaired = true }
     }
 }

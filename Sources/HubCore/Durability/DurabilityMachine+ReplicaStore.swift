@@ -95,6 +95,9 @@ extension DurabilityMachine {
     /// Keeps an ended instance's state in this node's memory, where it counts as a copy until a successor replaces it.
     mutating func keepLastState(of stream: inout SnapshotStream) {
         let child = stream.child.id
+        if settings.store == .shared, stream.policy.isSynchronous, stream.hasLostUnsavedChanges {
+            effects.append(.tell(.refusedStateDropped))
+        }
         guard registration(child) != nil || (settings.store != .none && stream.status != .serving) else { return }
         if let latest = stream.latest(at: now), settings.sendsCopies || !stream.isLatestReplicated {
             replicaCache.keepOwn(latest, of: child, on: node, at: now)

@@ -95,7 +95,7 @@ extension DurabilityMachine {
             && (!missingReplicaStores.isEmpty || !stream.replicas.unstored.isEmpty)
         let isTooFew = stream.source.wanted.count { $0 != node } + 1 < requiredCopies(of: stream.child)
         stream.replicas.areTooFew =
-            isTooFew || (isUnclean && settings.forbidsUncleanFailover) || (copies < lineage.id.copies && !trustsQuorum)
+            isTooFew || (isUnclean && settings.waitsForDirectories) || (copies < lineage.id.copies && !trustsQuorum)
         if isUnclean, copies < lineage.id.copies, !stream.replicas.areTooFew, !stream.replicas.unstored.isEmpty {
             effects.append(.tell(.uncleanFailover(stream.child.id, without: stream.replicas.unstored.sorted())))
         }
@@ -149,10 +149,10 @@ extension DurabilityMachine {
         _ number: UInt64, under epoch: Epoch, by peer: NodeName, isStored: Bool, _ stream: inout SnapshotStream
     ) {
         guard stream.epoch == epoch, stream.latest?.epoch == epoch else { return }
-        if !isStored, !settings.forbidsUncleanFailover { passOver(peer, &stream) }
+        if !isStored { passOver(peer, &stream) }
         // Keep resending to a replica that could not write. Otherwise only the next call would show that its directory
         // works again.
-        if !isStored, settings.forbidsUncleanFailover || !stream.source.wanted.contains(peer) {
+        if !isStored, settings.waitsForDirectories || !stream.source.wanted.contains(peer) {
             stream.source.resend(to: peer, at: now)
         } else {
             stream.source.acknowledged(number, by: peer)

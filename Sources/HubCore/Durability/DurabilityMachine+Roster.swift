@@ -16,6 +16,8 @@ struct Members: Equatable, Sendable {
     var names: [NodeName] = []
     /// The value of `arrivals` at each member's last appearance.
     var arrived: [NodeName: UInt64] = [:]
+    /// The members that do not count for the cluster's size.
+    var uncounted: [NodeName] = []
     var changedAt = Instant(nanoseconds: .min)
     /// When a member last went without leaving.
     var lostAt: Instant?
@@ -39,8 +41,12 @@ struct Members: Equatable, Sendable {
 extension DurabilityMachine {
     mutating func recallRoster(_ stored: StoredDurability) {
         guard let (news, floor) = stored.roster else { return }
-        if news.own.name == node { roster.own = news.own }
+        if news.own.name == node {
+            roster.own = news.own
+            if !news.replaced.contains(news.own.id) { roster.share = .complete }
+        }
         roster.merge(era: news.era, replicaStores: news.replicaStores, retired: news.retired)
+        noteIfAlone()
         promises.recall(floor)
         recall(stored.writeCounts)
     }
@@ -48,6 +54,7 @@ extension DurabilityMachine {
     /// Takes a new id as a replica store. The old one stays on the roster, as missing.
     mutating func becomeAnotherReplicaStore() {
         roster.own.id = random.next()
+        roster.share = .behind
         updateRoster(after: view, isChanged: true)
         tellRoster()
         ensureRepair()
@@ -59,6 +66,7 @@ extension DurabilityMachine {
         let old = view
         view = new
         members.names = [node] + new.members.map(\.name).filter { $0 != node }
+        members.uncounted = new.members.filter { !isCounted($0) }.map(\.name)
         let (arrivals, changes) = placement.see(new, at: now)
         for member in old?.members ?? [] where new[member.name]?.incarnation != member.incarnation {
             let isLost = new.departure(of: member.name, member.incarnation) != .left && member.traits.weight > 0
@@ -96,7 +104,7 @@ extension DurabilityMachine {
         for before in earlier {
             guard let member = view?[before.name] else { continue }
             let hasResumed = before.service == .draining && member.service != .draining
-            if hasResumed, member.name == node { repair.isEvacuated = false }
+            if hasResumed, member.name == node, exchange(&repair.isEvacuated, with: false) { saveRoster() }
             if hasResumed || member.incarnation != before.incarnation { roster.reports[member.name]?.replaced = [] }
         }
     }
@@ -123,13 +131,14 @@ extension DurabilityMachine {
         guard view != nil else { return }
         var news = roster.news
         news.writeCounts = writeCounts.all
+        if settings.waitsForDirectories { news.share = roster.share }
         send(.keeps(settings.kinds.keys.sorted(), asks: asks, roster: news), to: peer)
     }
 
     /// Handles a peer's greeting: the kinds that it keeps copies of, and its roster. With `asks`, greets it back.
     mutating func heard(_ kinds: Set<ProcessKind>, _ news: RosterNews, from peer: NodeName, asks: Bool) {
         let before = roster.reports.updateValue(
-            ReplicaStoreRoster.Report(id: news.own.id, replaced: news.replaced), forKey: peer)
+            ReplicaStoreRoster.Report(id: news.own.id, replaced: news.replaced, share: news.share), forKey: peer)
         // The peer has come back as another replica store, without its states.
         let isOther = before.map { $0.id != news.own.id } ?? false
         let isChanged = roster.merge(era: news.era, replicaStores: news.replicaStores, retired: news.retired)
@@ -141,6 +150,7 @@ extension DurabilityMachine {
         if isChanged, view?.contains(peer) != true { members.expectedUntil = now.advanced(by: Limits.newcomerTimeout) }
         updateRoster(after: view, isChanged: isChanged)
         roster.noteEvacuations(in: news)
+        catchUp(with: news)
         if asks {
             if hasSleepers { send(.store(.hasSleepers), to: peer) }
             listAsides(to: peer)
@@ -177,11 +187,14 @@ extension DurabilityMachine {
         guard let view else { return }
         var isOwnNews = false
         if let own = view[node], own.traits.weight > 0, own.service != .draining, !roster.counts(node) {
-            if roster.retired.contains(roster.own.id) { roster.own.id = random.next() }
+            if roster.retired.contains(roster.own.id) {
+                roster.own.id = random.next()
+                roster.share = .behind
+            }
             isOwnNews = roster.merge(replicaStores: [roster.own])
             repair.isEvacuated = false
         }
-        if roster.replicaStores.count <= 1 { repair.hasOnlyCopies = true }
+        noteIfAlone()
         for replicaStore in roster.replicaStores {
             roster.gaps[replicaStore.id] = gap(of: replicaStore, in: view, after: old)
         }
@@ -202,6 +215,8 @@ extension DurabilityMachine {
             return gap.flatMap { $0.way == nil ? $0 : nil }
                 ?? ReplicaStoreRoster.Gap(since: now, isEvacuated: roster.hasReportedEvacuation(replicaStore))
         }
+        // A node that is back as another replica store has lost what it had.
+        if isOther, gap?.way == .silent, settings.store == .none { gap?.way = .ended }
         if gap?.way != nil { return gap }
         let way = old?[replicaStore.name].map { view.departure(of: $0.name, $0.incarnation) } ?? .silent
         gap = gap?.isEvacuated == true ? gap : ReplicaStoreRoster.Gap(since: now)
@@ -217,6 +232,8 @@ extension DurabilityMachine {
     mutating func beginFirstEra() {
         if roster.era == .zero {
             roster.beginEra(at: now)
+            roster.share = .complete
+            noteIfAlone()
             tellRoster()
             saveRoster()
         }
@@ -231,7 +248,10 @@ extension DurabilityMachine {
 
     mutating func saveRoster() {
         guard settings.store == .local else { return }
-        effects.append(.store(.floor(promises.ordered), .saveRoster(roster.news, floor: promises.ordered)))
+        var news = roster.news
+        // Only the directory's own id is read again: the cluster must not rely on this directory after a restart.
+        news.replaced = roster.share == .behind || repair.isEvacuated ? [roster.own.id] : []
+        effects.append(.store(.floor(promises.ordered), .saveRoster(news, floor: promises.ordered)))
     }
 
     /// Handles the timer that gives a new member time to introduce itself, or a silent one to notice that it lacks
@@ -283,7 +303,7 @@ extension DurabilityMachine {
 
     /// Takes the replica stores off the roster that no member needs.
     private mutating func retire() {
-        guard !roster.replaced.isEmpty, placement.hasQuorum, isMajority(placement.present.count) else { return }
+        guard !roster.replaced.isEmpty, placement.hasQuorum, isMajority(placement.present) else { return }
         let peers = placement.present.filter { $0 != node }
         let others = peers.filter { peer in roster.replicaStores.contains { $0.name == peer } }
         if others.isEmpty, now < members.expectedUntil || placement.doubt(at: now) != nil { return }
@@ -311,7 +331,7 @@ extension DurabilityMachine {
         if isLoss, mayLoseStates || members.isGivingUp || roster.replicaStores.count <= 1 { roster.beginEra(at: now) }
         if isLoss, mayLoseStates { effects.append(.tell(.gaveUp(names.sorted()))) }
         roster.replaced.removeAll(where: ids.contains)
-        if roster.replicaStores.count <= 1 { repair.hasOnlyCopies = true }
+        noteIfAlone()
         tellRoster()
         saveRoster()
         membersChanged()
@@ -324,12 +344,14 @@ extension DurabilityMachine {
 
     /// Whether the lost replica stores may have had all copies of a state.
     private var mayLoseStates: Bool {
-        settings.store != .shared && Set(missingReplicaStores).count >= min(leastCopies, roster.mostCopies)
+        settings.store != .shared
+            && (Set(missingReplicaStores).count >= min(leastCopies, roster.mostCopies)
+                || !haveAllStates(placement.present))
     }
 
     /// Whether the lost replica stores must stay on the roster for now.
     var awaitsLostReplicaStores: Bool {
-        mayLoseStates && (settings.forbidsUncleanFailover || roster.gaps.values.contains(where: mayReturn))
+        mayLoseStates && (settings.waitsForDirectories || roster.gaps.values.contains(where: mayReturn))
     }
 
     /// The fewest copies that a child with copies is configured to have.

@@ -42,6 +42,7 @@ extension DurabilityMachine {
         stream.sharedStore.hasLatest = instance.fenced?.isStored == true && isFencedByStore(stream)
         stream.restore.request = instance.fenced?.restoring
         if stream.restore.request != nil { asides.chosen[stream.child.id] = nil }
+        dropFallback(of: stream.child.id)
         streams[stream.id] = stream
         let other = current[stream.child.id]
         let highest = max(other.flatMap { streams[$0]?.epoch } ?? .none, promises[stream.child.id])

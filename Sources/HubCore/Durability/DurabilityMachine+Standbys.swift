@@ -32,6 +32,7 @@ struct Standby: Sendable {
     var next = Instant(nanoseconds: .min)
     var hasTimer = false
     var history = RestartHistory()
+    var kind: ProcessKind?
 }
 
 struct Standbys: Sendable {
@@ -102,6 +103,7 @@ extension DurabilityMachine {
             if kept.copy.hasState { order.state = kept.copy.state }
             standby.epoch = order.epoch
             standby.arguments = child.arguments
+            standby.kind = child.kind
             standby.taken = (kept.epoch, kept.copy.number)
             standby.isCalled = order.role == .active || settings.kinds[child.kind]?.hasReplicaReads == true
             orders.append(order)
@@ -122,7 +124,8 @@ extension DurabilityMachine {
             standbys.all[child] = standby
             updateStandby(of: child)
         case .failed(let isMade):
-            let wait = standby.history.failed(at: now, isMade: isMade, settings.restarts)
+            let restarts = standby.kind.flatMap { settings.kindRestarts[$0] } ?? settings.restarts
+            let wait = standby.history.failed(at: now, isMade: isMade, restarts)
             rest(child, standby.history, for: wait)
         case .ended: standbys.all[child] = nil
         }

@@ -73,6 +73,8 @@ package struct DurabilityMachine: Machine {
     var repair = Repair()
     var leaving: Leaving?
     var asides = Asides()
+    /// For the children whose last instance has failed here, until they run again.
+    var fallbacks: [ChildID: Fallback] = [:]
     var standbys = Standbys()
 
     enum Timer: Equatable, Sendable {
@@ -165,6 +167,7 @@ package struct DurabilityMachine: Machine {
             change(id) { _, stream in
                 stream.isStopping = true; stream.policy.isSynchronous = true
             }
+        case .failing(let id, let turns): keepFallback(of: id, changed: turns)
         case .suspended(let id): change(id) { $0.failReplies(&$1, .partitioned) }
         case .lostConflict(let id): change(id) { if $1.policy.hasState { $0.outdate(&$1) } }
         case .sealed(let id, let ticket, let state): sealed(id, ticket, state)

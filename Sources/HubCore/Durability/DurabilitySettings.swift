@@ -47,10 +47,13 @@ package struct DurabilitySettings: Sendable {
     package var transactionTimeout = Limits.transactionTimeout
     /// How long a missing directory is waited for, and how long members must be unchanged before a repair.
     package var formerMembersTime = Duration.seconds(30)
-    /// Whether a process whose newest state may be on missing members waits until they return or an operator gives them
-    /// up.
-    package var forbidsUncleanFailover = false
+    /// Whether a process waits for missing copies that can return, until they do or an operator gives them up. Those are
+    /// directories, and replicas on silent nodes.
+    package var waitsForCopies = false
+    /// Whether the cluster's size leaves out the nodes with the weight 0.
+    package var countsOnlyHosts = false
     package var restarts = RestartSettings()
+    package var kindRestarts: [ProcessKind: RestartSettings] = [:]
     /// The share of `memoryLimit` above which entities sleep early; `nil` if memory is not watched.
     package var sleepsAboveMemory: Double?
     package var memoryLimit = UInt64.max
@@ -58,6 +61,8 @@ package struct DurabilitySettings: Sendable {
     package init() {}
 
     package var hasReplicas: Bool { !(redundancy is SingleInstance) }
+
+    var waitsForDirectories: Bool { waitsForCopies && store == .local }
 
     /// Whether states go to other nodes: to replicas, or to a second directory.
     package var sendsCopies: Bool { hasReplicas || store == .local }

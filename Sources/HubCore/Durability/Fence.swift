@@ -62,8 +62,10 @@ struct Fence: Sendable {
     var resolving: Resolving?
 
     struct Resolving: Sendable {
-        let choice: StateChoice
-        let fenced: Fenced
+        var choice: StateChoice
+        var fenced: Fenced
+        /// So many members were silent that the fence may have missed a state.
+        var isUnclean = false
         /// The states that the store has yet to keep.
         var unwritten: Set<String> = []
     }

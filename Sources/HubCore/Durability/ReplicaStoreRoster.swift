@@ -25,9 +25,12 @@ struct ReplicaStoreRoster: Equatable, Sendable {
         var id: UInt64
         /// The ids of the missing or leaving replica stores that the member no longer needs.
         var replaced: [UInt64] = []
+        var share = RosterNews.Share.complete
     }
 
     var own: ReplicaStore
+    /// What this node's directory has of the states.
+    var share = RosterNews.Share.behind
     /// Changes when members give up on replica stores whose states they could not replace. No state of a new era counts
     /// as the successor of an earlier one, so those states are seen as conflicts if they return. Zero until the first
     /// fence.

@@ -153,6 +153,14 @@ struct SnapshotStream: Sendable {
 
     var instance: InstanceID { InstanceID(child: child.id, epoch: epoch) }
 
+    /// Whether a successor has shut the instance out, and it has changes that no copy has taken.
+    var hasLostUnsavedChanges: Bool {
+        switch status {
+        case .outranked, .outdated: !isLatestReplicated || last.map(differs) == true
+        case .fencing, .serving, .confirming: false
+        }
+    }
+
     /// The turns that `latest` is known to stand for.
     var turns: UInt64 { max(latest?.turns ?? 0, same.turns) }
 
@@ -161,6 +169,18 @@ struct SnapshotStream: Sendable {
         var state = latest?.state
         state?.mailbox.version = turns
         return state
+    }
+
+    /// A stand-in for the instance's present state in a fork. It counts the turns that wait for the interval too.
+    var contender: FoundCopy? {
+        guard var own = latest, own.hasState else { return nil }
+        own.state.mailbox.version = turns
+        guard !policy.isSynchronous, source.version > turns, fence.decidedEpoch != .none else { return own }
+        own.state.mailbox.version = source.version
+        own.state.mailbox.epoch = fence.decidedEpoch
+        own.state.lineage = lineage
+        own.state.lineage?.unchangedSince = nil
+        return own
     }
 
     /// A stand-in for all states that the instance has written in its lineage, or may write. It is used for

@@ -48,6 +48,9 @@ package struct FitnessReport: Equatable, Sendable {
 
 package struct FitnessSettings: Hashable, Sendable {
     package var sharesStore = false
+    /// Whether a kind keeps a history in this node's directory. A history must be in one store, so only one node may
+    /// host processes.
+    package var hostsAlone = false
     /// `nil` if clocks are not compared.
     package var clockTolerance: Duration?
     /// The settings that all members must have alike, each as `name: value`. Later releases may only append.
@@ -62,8 +65,12 @@ package enum Misconfiguration: Equatable, Sendable {
     case store(unlike: [NodeName])
     /// Most clocks are this far ahead of its own, or behind if negative.
     case clock(Duration)
+    /// A kind keeps a history in a directory, and this member was there first.
+    case secondDirectory(after: NodeName)
 
     package var isOfStore: Bool { if case .store = self { true } else { false } }
+    /// Whether it holds until the node restarts.
+    var isLasting: Bool { if case .secondDirectory = self { true } else { false } }
 
     package var text: String {
         switch self {
@@ -71,6 +78,9 @@ package enum Misconfiguration: Equatable, Sendable {
             "its store is not the one that the members use (\(members.prefix(10).map(\.rawValue).joined(separator: ", ")))"
         case .clock(let lead):
             "its clock is about \(lead.components.seconds.magnitude) s \(lead < .zero ? "ahead of" : "behind") most others"
+        case .secondDirectory(let first):
+            "a kind keeps a history, and a directory can do that only on a single node, which is \(first): "
+                + "use `store = .postgres(…)`, or remove `history`"
         }
     }
 }

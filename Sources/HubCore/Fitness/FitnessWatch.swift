@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Decides whether this node is *unfit* to host processes, because it is configured with another store than the
-/// members, or its clock is wrong. An unfit node fences itself, and starts nothing.
+/// members, its clock is wrong, or it would split a history over two directories. An unfit node fences itself, and
+/// starts nothing.
 ///
 /// The node asks each member for its clock and a ``StoreSentinel``, a tiny record that the member has written to its
 /// store. It then looks for that sentinel in its own store:
@@ -74,6 +75,8 @@ package struct FitnessWatch: Equatable, Sendable {
 
     /// Whether the node is a member of a side that may run processes.
     package var mayHost = false
+    /// The members with a weight, which may include this node.
+    package var weighted: Set<NodeName> = []
     private var hostsSince: Instant?
     package private(set) var misconfiguration: Misconfiguration?
     private var dispute: ClockDispute?
@@ -323,7 +326,7 @@ package struct FitnessWatch: Equatable, Sendable {
         let isOpen = (awaitsAnswers || awaitsStoreClock) && !isVouchedFor(at: now)
         isWaiting = isOpen && isNew
         if isOpen { return }
-        var found = storeMisconfiguration(at: now)
+        var found = secondDirectory(at: now) ?? storeMisconfiguration(at: now)
         var dispute = ClockDispute?.none
         if let tolerance = settings.clockTolerance {
             let clocks = peers.values.compactMap(\.clock) + [storeClock].compactMap(\.self)
@@ -341,7 +344,7 @@ package struct FitnessWatch: Equatable, Sendable {
             self.dispute = dispute
             actions.append(.note(.clocksDisputed(dispute)))
         }
-        if found?.isOfStore != misconfiguration?.isOfStore {
+        if found?.isOfStore != misconfiguration?.isOfStore || found?.isLasting != misconfiguration?.isLasting {
             misconfiguration = found
             actions.append(.note(.misconfiguration(found)))
         }
@@ -354,8 +357,21 @@ package struct FitnessWatch: Equatable, Sendable {
             !peers.values.contains(where: { $0.store == .missed || $0.store == .other || disagrees($0.clock, at: now) })
         else { return false }
         return peers.values.contains {
-            $0.report?.status ?? .new >= .hosting && ($0.store == .same || !settings.sharesStore)
+            !settings.hostsAlone && $0.report?.status ?? .new >= .hosting
+                && ($0.store == .same || !settings.sharesStore)
         }
+    }
+
+    /// Of the nodes that would keep a history in their directories, the most established one hosts. The others do not
+    /// take over when it leaves, because they lack the history.
+    private func secondDirectory(at now: Instant) -> Misconfiguration? {
+        if misconfiguration?.isLasting == true { return misconfiguration }
+        guard settings.hostsAlone, weighted.contains(node), case let own = status(at: now) else { return nil }
+        let earlier = peers.filter { name, peer in
+            guard weighted.contains(name), let status = peer.report?.status, status != .unfit else { return false }
+            return status > own || (status == own && name < node)
+        }
+        return earlier.keys.min().map { .secondDirectory(after: $0) }
     }
 
     /// Compares the members on this node's store with those on another, and returns the error if this side loses.

@@ -41,11 +41,14 @@ public struct Quarantine: Hashable, Sendable {
     public let lastTrap: ProcessTrap
     /// What callers are told.
     public let reason: String
+    /// How long after the last trap the quarantine ends by itself; `nil` for that of one process, which does not.
+    public let pause: Duration?
 
     package init(_ penalty: Penalty) {
         child = penalty.cause == .kind ? nil : penalty.last.child
         kind = penalty.last.kind
         lastTrap = ProcessTrap(penalty.last)
         reason = penalty.reason
+        pause = penalty.pause
     }
 }

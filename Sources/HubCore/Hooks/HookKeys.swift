@@ -145,13 +145,15 @@ public struct ResolvedConflict: Hashable, Sendable {
     }
 }
 
-extension HookKey where Payload == QuarantinedChild {
+extension HookKey where Payload == FailingChild {
     /// A child failed ``RestartSettings/failingAfter`` times in a row. The hub keeps restarting it with backoff.
-    public static var childQuarantined: Self { Self("childQuarantined") }
+    public static var childKeepsFailing: Self { Self("childKeepsFailing") }
+    /// A child has failed ``RestartSettings/giveUpAfter`` times, and does not run until it is restarted.
+    public static var childGaveUp: Self { Self("childGaveUp") }
 }
 
-/// A child that keeps failing. Unlike a process in a `Quarantine`, it is still restarted.
-public struct QuarantinedChild: Hashable, Sendable {
+/// A child that keeps failing.
+public struct FailingChild: Hashable, Sendable {
     /// The failing child, which is hosted on this node.
     public var child: ChildID
     /// The number of consecutive failures, which has just reached `RestartSettings.failingAfter`.

@@ -82,6 +82,7 @@ package struct HostedChild: Hashable, Sendable {
         var waitsForHub = false
         var retention = Limits.retention
         var isToRestart = false
+        var isFresh = false
         var isLetGo = false
         var isMerging = false
         var isStartPutOff = false
@@ -114,6 +115,8 @@ package enum HostedMove: Hashable, Sendable {
 package struct RetainedState: Hashable, Sendable {
     package var state: HandedState
     package var since: Instant
+    /// Set if the state is in no copy, and no other node has run the child from it.
+    var soleKind: ProcessKind?
 
     package init(_ state: HandedState, since: Instant) {
         self.state = state
@@ -256,6 +259,12 @@ extension HostedChild {
         set { changeRare { $0.isToRestart = newValue } }
     }
 
+    /// The next instance does without what its predecessor had not saved while it ran.
+    var isFresh: Bool {
+        get { known.isFresh }
+        set { changeRare { $0.isFresh = newValue } }
+    }
+
     /// One of the instance's own turns awaits its stop, so the stop is acknowledged before the instance ends.
     package var isLetGo: Bool {
         get { known.isLetGo }
@@ -288,7 +297,7 @@ extension HostedChild {
         set { changeRare { $0.revision = newValue } }
     }
 
-    /// The consecutive failures, published while the child is not running.
+    /// The failure count, published while the child is not running.
     private var failures: UInt64 { rare.isEmpty ? 0 : UInt64(rare[0].history.failures) }
 }
 
@@ -324,7 +333,7 @@ extension HostedChild {
         case .queued, .claiming, .starting, .hidden, .opening:
             return Copy(epoch: epoch, status: .starting, version: failures)
         case .active: return Copy(epoch: epoch, status: .active, version: rare.isEmpty ? 0 : rare[0].turns)
-        case .waiting: return Copy(epoch: epoch, status: .idle, version: failures)
+        case .waiting: return Copy(epoch: epoch, status: .idle, version: failures, goesOn: !history.hasGivenUp)
         case .ending, .given: return Copy(epoch: epoch, status: .idle, goesOn: isToRestart || move != nil)
         }
     }

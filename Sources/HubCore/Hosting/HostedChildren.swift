@@ -95,6 +95,9 @@ extension HostedChild {
     /// The child waits although it has not failed, as it does after the authority has refused to grant it to this node.
     var waitsForOwnership: Bool { phase == .waiting && history.failures == 0 }
 
+    /// The child waits out the backoff after a failure of its own, or has given up.
+    var isDown: Bool { phase == .waiting && history.wasOwnFailure && !isStateOnly }
+
     @inline(__always)
     fileprivate mutating func change(_ body: (inout HostedChild) -> Void) { body(&self) }
 }

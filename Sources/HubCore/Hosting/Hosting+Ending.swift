@@ -45,6 +45,10 @@ extension Hosting {
         order.leavesState = leavesState
         order.isScoped = hub.registry.scope(of: slot) != nil
         order.savesState = children[index]?.leaving?.stage == .ending
+        if case .superseded = cause, let child = children[index], child.isToRestart {
+            order.keepsState = !child.isFresh
+            order.dropsState = child.isFresh
+        }
         if case .stopped = cause, let child = children[index] {
             order.mayBeReplaced = hub.mayHaveReplaced(child)
             order.isTakenOver = hub.settings.sharesStore && hub.isTakenOver(child)
@@ -123,7 +127,7 @@ extension Hosting {
     mutating func withdraw(_ slot: Slot, _ hub: inout HubContext) {
         guard let index = children.index(of: slot), let child = children[index] else { return }
         switch child.phase {
-        case .queued, .claiming, .waiting, .given: break
+        case .queued, .claiming, .waiting, .given: leaveStateToSurvivor(index, &hub)
         case .starting, .hidden, .opening:
             if child.arriving != nil { discard(index, &hub) }
             return
@@ -134,6 +138,7 @@ extension Hosting {
 
     /// Removes the child's entry and its status in the registry, and releases it at the authority, if there is one.
     mutating func drop(_ index: UInt32, _ hub: inout HubContext) {
+        dropState(index, &hub)
         guard let child = children.remove(index) else { return }
         let slot = child.slot.slot
         hub.registry.noteArrival(of: slot, under: nil)
@@ -165,23 +170,26 @@ extension Hosting {
             if child.leaving != nil { return endedForMove(index, &hub) }
             // A discarded move target has no status in the registry, whose removal would trigger reconciliation.
             if child.arriving != nil { hub.registry.touch(slot) }
-            let isToRestart = child.isToRestart && hub.drain == nil && hub.registry.desired(of: slot) == .running
-            if isToRestart { restart(index, &hub) } else { drop(index, &hub) }
+            guard child.isToRestart, hub.registry.desired(of: slot) == .running else { return drop(index, &hub) }
+            if hub.drain == nil { return restart(index, &hub) }
+            // The drain moves the child with its only state.
+            if child.state != nil { rest(index, until: hub.now, &hub) } else { drop(index, &hub) }
         case .starting, .hidden, .opening, .active:
             abandonMove(of: index, child, &hub)
-            endedByItself(index, slot, reason, isMade: true, sleeps: sleeps, &hub)
+            endedByItself(index, slot, reason, sleeps: sleeps, &hub)
         case .queued, .claiming, .waiting, .given: return
         }
     }
 
     /// Applies the child's restart policy to an exit that nobody ordered.
     ///
-    /// - Parameter isMade: `false` if the initializer failed.
+    /// - Parameter fault: why the instance could not start, if that is how it ended.
     mutating func endedByItself(
-        _ index: UInt32, _ slot: Slot, _ reason: ExitReason, isMade: Bool, sleeps: Bool = false,
+        _ index: UInt32, _ slot: Slot, _ reason: ExitReason, fault: StartFault? = nil, sleeps: Bool = false,
         _ hub: inout HubContext
     ) {
         guard hub.registry.desired(of: slot) == .running, let child = children[index] else { return drop(index, &hub) }
+        let isMade = fault == nil
         switch ExitVerdict(hub.registry.restart(of: slot), after: reason) {
         case .stopDesiring:
             drop(index, &hub)
@@ -192,7 +200,7 @@ extension Hosting {
             } else {
                 hub.rollBackStart(of: slot, after: child)
             }
-        case .restart: supervise(index, isMade: isMade, &hub)
+        case .restart: supervise(index, slot, after: fault, &hub)
         }
     }
 

@@ -56,7 +56,7 @@ extension Hosting {
             return
         }
         guard child.phase == .active || child.phase == .waiting, !child.isSuspended || hub.isEvacuating,
-            !child.isMerging
+            !child.isMerging, !staysAfterGivingUp(child, &hub)
         else { return }
         if child.phase == .active, !child.isStateOnly, hub.isStuck(slot, before: owner) { return }
         // The child waits out `staysUntil`. A draining node skips a wait that the strategy asked for, and so does a
@@ -106,7 +106,7 @@ extension Hosting {
         let isStopping = hub.stops[id] != nil && child.phase != .active
         let manner = isStopping ? .cold : kept == nil ? self.manner(of: child, plan, &hub) : .handover
         hub.step.announce(.redistributed(id, to: target))
-        var kept = isStopping ? nil : kept ?? child.state?.state
+        var kept = manner == .handover ? kept ?? child.state?.state : nil
         // The child may have run elsewhere while this node counted as dead.
         if child.epoch.stamp < hub.incarnationBegan { kept?.isReoffered = true }
         var move = MoveSource(to: target, under: epoch, manner, tried: tried, kept: kept, at: hub.now)
@@ -171,7 +171,7 @@ extension Hosting {
             return child.phase == .active || child.state != nil ? .handover : .cold
         }
         // With `makeFirst` the instances overlap, but an authority allows only one owner.
-        return hub.settings.authority == .asked ? .cold : .makeFirst
+        return hub.settings.authority == .asked || !plan.overlaps ? .cold : .makeFirst
     }
 
     private mutating func put(off index: UInt32, for wait: Duration, _ hub: inout HubContext) {
@@ -239,6 +239,7 @@ extension Hosting {
         if hub.registry.desired(of: child.slot.slot) != .running, child.hasNoInstance || child.phase == .ending {
             return drop(index, &hub)
         }
+        if move.kept == nil { dropState(index, &hub) } else { children.change(index) { $0.state = nil } }
         let hasInstance = child.phase == .active
         if !hasInstance { children.change(index) { $0.phase = .given } }
         let due = hub.now.advanced(by: Limits.offerAnswer)
@@ -266,7 +267,6 @@ extension Hosting {
     mutating func sealed(_ instance: InstanceID, _ state: HandedState, _ hub: inout HubContext) {
         hub.budget -= 1
         if state.isDuplicate { return left(instance.child, under: instance.epoch, state, &hub) }
-        if keep(state, ofStateOnly: instance, &hub) { return }
         guard let (index, slot) = find(instance, &hub), let move = children[index]?.leaving, phase(index) == .active
         else {
             return
@@ -354,7 +354,7 @@ extension Hosting {
             child.wasRefused = false
             child.staysUntil = until
             child.move = nil
-            if child.phase != .active { child.state = kept ?? child.state }
+            if child.phase != .active { child.state = child.state ?? kept }
         }
         wake(index, at: until, &hub)
         if child.phase == .active { return show(index, &hub) }

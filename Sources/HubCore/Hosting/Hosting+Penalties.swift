@@ -45,16 +45,4 @@ extension Hosting {
         else { return false }
         return child.isStateOnly && child.phase == .active && child.move == nil && !hub.barsInstances(of: slot)
     }
-
-    /// Keeps the state of a state-only instance that is ending for a restart, so that the next instance gets it.
-    ///
-    /// - Returns: whether the state was kept.
-    mutating func keep(_ state: HandedState, ofStateOnly instance: InstanceID, _ hub: inout HubContext) -> Bool {
-        guard let (index, _) = find(instance, &hub), let child = children[index], child.isStateOnly, child.isToRestart
-        else {
-            return false
-        }
-        children.change(index) { [now = hub.now] in $0.state = RetainedState(state, since: now) }
-        return true
-    }
 }

@@ -4,20 +4,31 @@
 // the node from a loop of failures. When a failing initializer succeeds at last, other children of its kind are retried
 // early.
 //
+// A child that has failed too often *gives up*. It waits here, with any state that it has kept, until it is *revived* by
+// a restart or a new revision. Failures are counted on each node, so it also starts again if another node takes it over.
+//
 // `rest` makes a child wait for its restart, `wake` sets a timer to recheck it, and `order` ends its instance.
 
 extension Hosting {
-    /// Counts a failure, and restarts the child after its backoff. Restarts are unlimited.
+    /// Counts a failure, and restarts the child after its backoff, unless it gives up.
     ///
-    /// - Parameter isMade: `false` if the initializer failed.
-    mutating func supervise(_ index: UInt32, isMade: Bool, _ hub: inout HubContext) {
-        guard let child = instance(index, &hub)?.child else { return }
-        let limits = hub.settings.restarts
-        var wait = Duration.zero
-        children.change(index) { wait = $0.history.failed(at: hub.now, isMade: isMade, limits) }
-        if let failures = children[index]?.history.failures, failures == limits.failingAfter {
-            // Only a report. Unlike a quarantine after traps, it does not keep the child from restarting.
-            hub.step.tell(.quarantined(child, failures: failures))
+    /// - Parameter fault: why the instance could not start; `nil` if it had started.
+    mutating func supervise(_ index: UInt32, _ slot: Slot, after fault: StartFault?, _ hub: inout HubContext) {
+        guard var history = children[index]?.history, let kind = hub.registry.kind(of: slot) else { return }
+        let child = hub.registry.id(of: slot)
+        let limits = hub.settings.restarts(of: kind)
+        let before = history.failures
+        // An entity has no `run()`. The hub ends it to undo a state that cannot be saved, which any caller may cause.
+        let isOwn = fault?.isOwn ?? !hub.settings.entities.contains(kind)
+        var wait = history.failed(at: hub.now, isMade: fault == nil, isOwn: isOwn, limits)
+        children.change(index) { $0.history = history }
+        if isOwn { hub.failingKinds.failed(kind, at: hub.now) }
+        if before < limits.failingAfter, history.failures == limits.failingAfter {
+            hub.step.tell(.keepsFailing(child, failures: history.failures))
+        }
+        if history.hasGivenUp {
+            hub.step.tell(.gaveUp(child, failures: history.failures))
+            return rest(index, until: .distantFuture, &hub)
         }
         // Jitter of up to half the wait spreads out children that failed together.
         wait = wait - wait / 512 * Int(hub.random.next() % 256)
@@ -26,6 +37,7 @@ extension Hosting {
 
     /// Queues a new instance of the child under a new epoch.
     mutating func restart(_ index: UInt32, because cause: ActivationCause = .restart, _ hub: inout HubContext) {
+        if children[index]?.history.hasGivenUp == true { return rest(index, until: .distantFuture, &hub) }
         if isPenalized(index, &hub) { return }
         // Without a quorum, do not restart yet. With a new epoch the child would look like a later process, and survive
         // a stop made on the side that has the quorum. A child that was suspended also waits for the members' reports.
@@ -50,15 +62,49 @@ extension Hosting {
         queue(index, &hub)
     }
 
-    /// Skips the restart backoff because an operation requested the child.
+    /// Skips the restart backoff, or revives the child, because an operation requested it.
     ///
     /// - Returns: whether the child was waiting.
     mutating func endWait(of slot: Slot, _ hub: inout HubContext) -> Bool {
         guard let index = children.index(of: slot), phase(index) == .waiting, children[index]?.move == nil else {
             return false
         }
+        if children[index]?.history.hasGivenUp == true { children.change(index) { $0.history = RestartHistory() } }
         restart(index, &hub)
         return true
+    }
+
+    /// Whether a child stays here although it belongs elsewhere, because a move would revive it. It leaves if this node
+    /// cannot keep it, or if it was placed on another node.
+    func staysAfterGivingUp(_ child: HostedChild, _ hub: inout HubContext) -> Bool {
+        let slot = child.slot.slot
+        guard child.history.hasGivenUp, hub.drain == nil, !hub.isEvacuating, let kind = hub.registry.kind(of: slot)
+        else { return false }
+        return !hub.candidates.avoids(kind, hub.node) && hub.registry.placedOn(slot).first ?? hub.node == hub.node
+    }
+
+    /// Lets time pass for the failures and backoffs of all children, as a test's clock advances.
+    mutating func age(by time: Duration) {
+        for index in 0..<UInt32(children.capacity) where children[index]?.history.failures ?? 0 > 0 {
+            children.change(index) { child in
+                child.history.age(by: time)
+                if child.isDown, !child.history.hasGivenUp {
+                    child.restartAt = child.restartAt.advanced(by: .zero - time)
+                }
+            }
+        }
+    }
+
+    /// Begins the restarts that `age` has made due, and sets timers for the others.
+    mutating func wakeAfterAging(_ hub: inout HubContext) {
+        for index in 0..<UInt32(children.capacity) {
+            guard let child = children[index], child.isDown, !child.history.hasGivenUp else { continue }
+            if child.restartAt > hub.now {
+                wake(index, at: child.restartAt, &hub)
+            } else {
+                hub.registry.touch(child.slot.slot)
+            }
+        }
     }
 
     mutating func endToRestart(_ slot: Slot, _ hub: inout HubContext) {
@@ -86,7 +132,7 @@ extension Hosting {
         guard revision > 0, hub.drain == nil, let index = children.index(of: slot), let child = children[index] else {
             return false
         }
-        return child.phase == .active && child.move == nil && child.revision < revision
+        return (child.phase == .active || child.history.hasGivenUp) && child.move == nil && child.revision < revision
     }
 
     /// Starts a scan to retry children of this kind early, because a failing initializer has succeeded.
@@ -114,7 +160,7 @@ extension Hosting {
     /// Brings a child's restart forward to a random moment soon, if its initializer failed and its kind has recovered.
     private mutating func tryEarlier(_ index: UInt32, _ hub: inout HubContext) {
         guard phase(index) == .waiting, let child = children[index], child.history.wasStartFailure,
-            let kind = hub.registry.kind(of: child.slot.slot), recovery.kinds.contains(kind)
+            !child.history.hasGivenUp, let kind = hub.registry.kind(of: child.slot.slot), recovery.kinds.contains(kind)
         else { return }
         let spread = UInt64(Limits.recovery.wholeNanoseconds)
         let soon = hub.now.advanced(by: .nanoseconds(Int64(hub.random.next() % spread)))

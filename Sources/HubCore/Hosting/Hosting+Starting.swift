@@ -141,6 +141,7 @@ extension Hosting {
         order.isStateOnly = stop != nil || hub.barsInstances(of: slot)
         if order.isStateOnly != hosted.isStateOnly { children.change(index) { $0.isStateOnly = order.isStateOnly } }
         order.state = kept?.state
+        order.isFresh = hosted.isFresh
         hub.step.start(order)
     }
 
@@ -158,7 +159,7 @@ extension Hosting {
             child.restartAt = instant
             child.isSuspended = false
         }
-        wake(index, at: instant, &hub)
+        if instant < .distantFuture { wake(index, at: instant, &hub) }
         show(index, &hub)
     }
 
@@ -188,8 +189,11 @@ extension Hosting {
             becameActive(index, child, &hub)
             clearStalePlacement(of: child.slot.slot, &hub)
         case .ending where !child.isActivated:
-            // The stop was ordered during initialization and takes effect now.
-            children.change(index) { $0.isActivated = true }
+            // The stop was ordered during initialization and takes effect now. The instance has taken the state over.
+            children.change(index) { child in
+                child.isActivated = true
+                child.state = nil
+            }
         default: return
         }
         let ordered = child.activation(at: hub.now)
@@ -204,6 +208,7 @@ extension Hosting {
             hosted.passivation = .awake
             if child.move != nil { hosted.move = nil }
             if child.state != nil { hosted.state = nil }
+            if child.isFresh { hosted.isFresh = false }
             if child.waitsForHub { hosted.waitsForHub = false }
             if child.history.failures > 0 { hosted.history.began(at: hub.now) }
         }

@@ -7,8 +7,8 @@ package enum HubEvent: Equatable, Sendable {
     // MARK: From the node
 
     /// The records and last members that an earlier incarnation of this node stored. Arrives before the first view,
-    /// unless the store was unavailable.
-    case recalled(DesiredRecords, members: [NodeName])
+    /// unless the store was unavailable. See ``StoredDurability/hasStates``.
+    case recalled(DesiredRecords, members: [NodeName], hasStates: Bool = false)
     /// The settled view of the hub's members, including this node if it serves. The first view starts the hub. A view
     /// also reports this node's new incarnation.
     case viewChanged(MemberView)
@@ -24,6 +24,10 @@ package enum HubEvent: Equatable, Sendable {
     /// Treat the current members as the whole cluster.
     case clusterSizeReset
     case timePassed
+    /// A test's clock is about to advance. Failures grow older and backoffs shorter by that time.
+    case clockAdvances(by: Duration)
+    /// The test's clock shows its new time, so the restarts that have become due may begin.
+    case clockAdvanced
     /// Resume the work that ``HubEffect/continueWork`` deferred.
     case workContinued
 
@@ -37,8 +41,8 @@ package enum HubEvent: Equatable, Sendable {
     case temporaryPinAsked(OperationID, ChildID, to: NodeName?, deadline: Duration)
     /// Replace metadata and tags of a child: `nil` leaves them as they are.
     case changeAsked(OperationID, ChildID, metadata: [String: MetadataValue]?, tags: Set<String>?, deadline: Duration)
-    /// Restart the child now, whether it is running or in backoff.
-    case restartAsked(OperationID, ChildID, deadline: Duration)
+    /// Restart the child now, whether it is running, in backoff or has given up. `isFresh` discards its unsaved state.
+    case restartAsked(OperationID, ChildID, isFresh: Bool = false, deadline: Duration)
     /// Ask the members for a child that this node's lookups do not find. Answered by ``HubNote/searched(_:_:)`` with
     /// this number. Without a child, it only asks whether a majority answers.
     case searchAsked(UInt64, ChildID?)
@@ -65,6 +69,10 @@ package enum HubEvent: Equatable, Sendable {
     case instanceSealed(InstanceID, HandedState)
     /// An instance could not be sealed or returned no state. It must still be unsealed.
     case instanceNotSealed(InstanceID, SealFault)
+    /// See ``InstanceReport/kept(_:_:_:)``.
+    indirect case stateKept(InstanceID, HandedState, ProcessKind)
+    /// See ``InstanceReport/refusedState(_:)``.
+    case stateRefused(InstanceID)
     case stateTaken(InstanceID)
     case turnsCounted(InstanceID, UInt64)
     /// An instance ended on order, by itself, or because its body threw. Always follows its start event.
@@ -107,6 +115,8 @@ extension HubEvent {
         case .took(let instance): self = .stateTaken(instance)
         case .sealed(let instance, let state): self = .instanceSealed(instance, state)
         case .notSealed(let instance, let why): self = .instanceNotSealed(instance, why)
+        case .kept(let instance, let state, let kind): self = .stateKept(instance, state, kind)
+        case .refusedState(let instance): self = .stateRefused(instance)
         case .failed(let instance, let fault): self = .instanceFailed(instance, fault)
         case .ended(let instance, let reason): self = .instanceEnded(instance, reason)
         case .stopEnded(let instance, let exit, let isFinished):

@@ -120,7 +120,7 @@ extension HubMachine {
         {
             return first.kind == item.child.kind ? first.host : nil
         }
-        if owner != hub.node, hub.candidates.lacks(item.child.kind, hub.node) {
+        if owner != hub.node, hub.candidates.avoids(item.child.kind, hub.node) {
             passedStarts.note(item.child, of: request.operation, to: owner, over: entry, at: hub.now)
         }
         return owner
@@ -146,6 +146,7 @@ extension HubMachine {
         if item.isRestart, let slot = found.slot {
             let phase = hosting.children.index(of: slot).flatMap { hosting.phase($0) }
             if phase == .active || phase == .waiting { return hub.node }
+            if let host = hub.gaveUp(slot)?.node { return host }
             if let host = hub.hosts(of: slot).first?.node, let member = hub.view?[host] {
                 // After a trap, only the host knows whether it has ended the child's penalty.
                 if member.service == .damped || (host != hub.node && !hub.traps.isEmpty) { return host }
@@ -356,9 +357,10 @@ extension HubMachine {
         let isFirst = hub.registry.operationID(of: slot) == request.operation
         if request.isDeclared, item.child.revision > hub.registry.revision(of: slot) { revise(slot, item, request) }
         let isOurs = hub.registry.operationID(of: slot) == request.operation
-        // A start ends a child's restart backoff. A child that only waits for the authority counts as already started.
+        // A start ends a child's restart backoff. A child that only waits for the authority counts as already started,
+        // and so does one that has given up.
         let waitsForOwnership = hosting.children.index(of: slot).flatMap { hosting.children[$0]?.waitsForOwnership }
-        let hasWaited = waitsForOwnership == false && hosting.endWait(of: slot, &hub)
+        let hasWaited = waitsForOwnership == false && hub.gaveUp(slot) == nil && hosting.endWait(of: slot, &hub)
         // The start succeeds if it is a retry, has just ended a backoff, or accepts an existing child of the same kind.
         guard isOurs || hasWaited || (existing == .keep && hub.registry.kind(of: slot) == item.child.kind) else {
             let route = hub.registry.routes(of: slot).first
@@ -395,6 +397,8 @@ extension HubMachine {
         if item.isRestart || item.host != nil, refusesStart(place) { return }
         // The requester has lifted the child's penalty, but that news has not arrived here. The requester retries.
         if item.isRestart, hub.penalty(of: slot) != nil { return }
+        // An instance is starting, ending or moving with the state. The requester retries.
+        if item.isFresh, !hosting.makeFresh(slot, &hub) { return }
         if item.isRestart { return restart(slot, place) }
         if let host = item.host, !acceptsKind(host, child.kind) {
             return acknowledgements.say(

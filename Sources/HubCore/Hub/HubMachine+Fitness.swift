@@ -24,6 +24,7 @@ extension HubMachine {
         for member in view.members where member.name != hub.node {
             members[member.name] = member.incarnation
         }
+        fitness?.weighted = Set(view.members.filter { $0.traits.weight > 0 }.map(\.name))
         watchFitness { $0.see(members, at: $1) }
     }
 

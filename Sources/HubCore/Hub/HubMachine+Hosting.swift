@@ -53,7 +53,7 @@ extension HubMachine {
             if fault.trap != nil { return hosting.waitOutPenalty(index, &hub) }  // It has no state.
             hosting.children.change(index) { $0.isStateOnly = false }
         }
-        hosting.endedByItself(index, slot, .failed(""), isMade: false, &hub)
+        hosting.endedByItself(index, slot, .failed(""), fault: fault, &hub)
     }
 
     /// Fails the starts that wait for a child whose penalty forbids any instance.

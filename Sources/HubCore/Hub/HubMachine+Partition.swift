@@ -15,6 +15,11 @@ extension HubMachine {
         changeVotes { [own = hub.incarnation] in $0.see(view, as: own, at: $1) }
         if hub.quorum.isIdle { return }  // no quorum is required
         if hub.quorum.see(view, hub.settings.partition, at: hub.now) { delayTakeovers() }
+        if hub.quorum.seeksCluster, seeksUntil == nil {
+            let end = hub.now.advanced(by: Limits.aloneAfter * max(1, hub.settings.distance))
+            seeksUntil = end
+            hub.due.add(.founding, at: end)
+        }
         tellQuorum()
         if !hub.quorum.missesSilent { hub.takeoverFrom = min(hub.takeoverFrom, hub.now) }
         for member in view.members where member.name != hub.node && !hub.memberIncarnations.contains(member.incarnation)
@@ -38,6 +43,8 @@ extension HubMachine {
         // except to a cluster of one under a majority rule: that size would make this node a majority by itself too.
         let isForNewcomer = !hub.quorum.hasBegun && (news.size > 1 || hub.quorum.majoritySize == nil)
         guard hub.view?.contains(peer) == true || isForNewcomer else { return }
+        // A member that hosts nothing may know of no other host than this one.
+        if hub.quorum.seeksCluster, hub.view?[peer]?.traits.weight == 0, news.size == 1, news.reset == .zero { return }
         let isOutnumbered = hub.lostMembers.outnumberThisSide || hub.isOutnumberedByNonMembers
         if news.reset > hub.quorum.reset, isOutnumbered { forgetLostMembers() }
         hub.quorum.hear(news, in: hub.view, hub.settings.partition, at: hub.now)
@@ -72,10 +79,17 @@ extension HubMachine {
         guard hub.isPartitioned else { return nil }
         let members = hub.quorum.members
         let least = hub.settings.minimumMembers
-        if !hub.quorum.hasMinimum { return "it sees \(members) members, and minimumMembers is \(least)" }
+        if !hub.quorum.hasMinimum {
+            return "it sees \(hub.view?.members.count ?? 0) members, and minimumMembers is \(least)"
+        }
+        if hub.quorum.seeksCluster {
+            return "it has no states, and has not found the nodes that may have them: start those. If this is a new "
+                + "cluster, run `phub reset-size`, or set `partition = .majority(initialSize:)`"
+        }
         if let votes, votes.decides { return votes.refusal(at: hub.now) }
         let size = hub.quorum.majoritySize ?? hub.quorum.knownSize
-        return "it sees \(members) of \(size) members: check its seeds and the network, or reset the size"
+        return "it sees \(members) of \(size) members: check its seeds and the network. If the others are gone "
+            + "for good, run `phub reset-size`"
     }
 
     /// Reports a change of the quorum or of the cluster's size, and rechecks the children and the waiting operations.
@@ -85,8 +99,10 @@ extension HubMachine {
             reportedSize = size
             hub.step.announce(.sizeChanged(size))
         }
-        // A new node reports nothing until it has counted the votes in the shared store.
-        if votes?.isUndecided == true { return wasUndecided = true }
+        // A new node reports nothing until it has counted the votes in the shared store, or has had time to meet the
+        // nodes that start with it.
+        let isSeeking = hub.quorum.seeksCluster && hub.now < seeksUntil ?? .distantFuture
+        if votes?.isUndecided == true || isSeeking { return wasUndecided = true }
         let hasChanged = exchange(&reportedQuorum, with: hub.quorum.hasQuorum) != reportedQuorum
         guard exchange(&wasUndecided, with: false) || hasChanged else { return }
         if hasChanged {

@@ -50,7 +50,8 @@ extension HubMachine {
             owner = .known(supervisor)
         }
         if hosting.isOutdated(slot, &hub) || hosting.isPenaltyLifted(slot, &hub) {
-            return hosting.endToRestart(slot, &hub)
+            if !hosting.endWait(of: slot, &hub) { hosting.endToRestart(slot, &hub) }
+            return
         }
         if hub.drain != nil {
             let nextHost = owner.node(of: slot, &hub)

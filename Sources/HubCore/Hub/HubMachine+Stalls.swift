@@ -17,7 +17,12 @@ extension HubMachine {
 
     /// Whether this node is responsible for starting the child. If no member can run it, the first member is.
     private mutating func isToStart(_ slot: Slot) -> Bool {
-        if let index = hosting.children.index(of: slot) { return hosting.phase(index) != .given }
+        // A child that is down after its own failure waits for nothing that an operator could provide.
+        if let child = hosting.children[slot] {
+            return child.phase != .given
+                && (!child.isDown || hub.isHalted || hub.stops[hub.registry.id(of: slot)] != nil)
+        }
+        if hub.gaveUp(slot) != nil { return false }
         return hub.supervisor(of: slot) ?? hub.view?.members.first?.name == hub.node
     }
 

@@ -11,7 +11,9 @@ extension HubMachine {
         switch event {
         case .trapped(let child, let kind, let site):
             let stamp = hub.registry.mint(at: hub.now)
-            let trap = Trap(of: child, kind, in: site, on: (hub.node, hub.settings.release), at: stamp)
+            var trap = Trap(of: child, kind, in: site, on: (hub.node, hub.settings.release), at: stamp)
+            let settings = hub.settings.restarts(of: kind)
+            trap.rule = TrapRule(threshold: settings.quarantineAfter ?? .max, wait: settings.trapWait)
             if changeTraps({ $0.merge([trap]) }) { broadcastTraps() }
         case .recalled(let traps): if changeTraps({ $0.merge(traps) }) { broadcastTraps() }
         }
@@ -23,6 +25,7 @@ extension HubMachine {
         let isNewRelease = hub.traps.releases.updateValue(running, forKey: peer) != running
         let wasEmpty = hub.traps.isEmpty
         _ = changeTraps { $0.merge(news.traps) }
+        reportQuarantines()
         if isNewRelease, hub.traps.hasQuarantines { beginSweep() }
         if wasEmpty, !hub.traps.isEmpty { return broadcastTraps() }  // with this node's release
         if isNewRelease || news.traps != hub.traps.ledger.traps { hub.tellTraps(to: peer) }
@@ -38,6 +41,7 @@ extension HubMachine {
             }
             hub.traps.releases[member.name] = nil
         }
+        reportQuarantines()
         for member in view.members where member.name != hub.node && !hub.memberIncarnations.contains(member.incarnation)
         {
             hub.tellTraps(to: member.name)
@@ -63,7 +67,7 @@ extension HubMachine {
     /// Updates the penalties that have run out. Once per round, also sends the ledger to a random member.
     mutating func trapsDue() {
         guard let due = hub.traps.nextTick, due <= hub.now else { return }
-        updatePenalties()
+        if changeTraps({ _ in [] }) { broadcastTraps() } else { updatePenalties() }
         guard let round = hub.traps.nextRound, round <= hub.now else { return }
         hub.traps.nextRound = hub.now.advanced(by: Limits.trapRound)
         forgiveOldTraps()
@@ -88,21 +92,24 @@ extension HubMachine {
         hub.traps.runningSince = running
     }
 
-    /// Changes the ledger, and then has it saved and updates the penalties.
+    /// Changes the ledger, ends the pauses that are over, and then has the ledger saved and updates the penalties.
     ///
     /// - Parameter change: returns the traps that it added.
     /// - Returns: whether the ledger changed.
     private mutating func changeTraps(_ change: (inout TrapLedger) -> [Trap]) -> Bool {
         let before = hub.traps.ledger
         let news = change(&hub.traps.ledger)
+        hub.traps.endPauses(at: hub.now)
         guard hub.traps.ledger != before else { return false }
         hub.traps.releases[hub.node] = TrapWatch.Running(release: hub.settings.release, incarnation: hub.incarnation)
         if hub.traps.nextRound == nil { hub.traps.nextRound = hub.now.advanced(by: Limits.trapRound) }
-        for trap in news where hub.traps.backOff(after: trap, for: hub.settings.restarts.trapWait, at: hub.now) {
-            hub.step.tell(.traps(.trapped(trap)))
+        for trap in news {
+            let wait = hub.settings.restarts(of: trap.kind).trapWait
+            if hub.traps.backOff(after: trap, for: wait, at: hub.now) { hub.step.tell(.traps(.trapped(trap))) }
         }
         hub.step.announce(.traps(.recorded(hub.traps.ledger.traps)))
         updatePenalties()
+        reportQuarantines()
         if hasFirstView { beginSweep() }  // Owners depend on the quarantines of other releases too.
         return true
     }
@@ -117,11 +124,20 @@ extension HubMachine {
             let earlier = penalty.cause == .kind ? before.kinds[penalty.last.kind] : before.children[penalty.last.child]
             if earlier?.cause != penalty.cause { hub.step.tell(.traps(.quarantined(penalty))) }
         }
+        for kind in before.kinds.keys.sorted() where hub.traps.penalties.kinds[kind] == nil {
+            hub.step.tell(.traps(.quarantineEnded(kind)))
+        }
         // Republish these children, because readers see the traps of a penalized child as its failures.
         for trap in hub.traps.ledger.traps {
             if let slot = hub.registry.slot(of: trap.child) { hub.registry.touch(slot) }
         }
         if hasFirstView { beginSweep() }
+    }
+
+    private mutating func reportQuarantines() {
+        let quarantines = hub.traps.quarantinesOfMembers
+        guard exchange(&hub.traps.reported, with: quarantines) != quarantines else { return }
+        hub.step.announce(.traps(.quarantinesChanged(quarantines)))
     }
 
     private mutating func broadcastTraps() {

@@ -47,6 +47,7 @@ extension HubMachine {
         hub.memberIncarnations = Set(view.members.map(\.incarnation))
         seeDeclarations()
         hub.otherMembers = view.members.count - (view.contains(hub.node) ? 1 : 0)
+        hub.candidates.failing = hub.failingKinds.lacking(in: view)
         hub.candidates.see(view, isDraining: hub.drain != nil)
         if hub.candidates.isEmpty { nobodyTakes() } else { hub.drain?.stopsAt = nil }
         hub.registry.viewChanged(view, at: hub.now, into: &hub.step.actions)
@@ -89,6 +90,7 @@ extension HubMachine {
         act()
         hub.tellCluster(to: node)
         hub.tellLacking(to: node)
+        tellFailingKinds(to: node)
         hub.tellDeclared(to: node)
         unregistered.follows.tellAll()
         if !hub.traps.isEmpty { hub.tellTraps(to: node) }

@@ -137,6 +137,7 @@ extension HubMachine {
         case .lacking(let kinds):
             guard let incarnation = next.incarnation else { return true }
             noteLacking(kinds, next.node, incarnation)
+        case .kinds(let message): if let incarnation = next.incarnation { heard(message, from: next.node, incarnation) }
         case .cluster(let news): heard(news, from: next.node)
         case .load(let load): placer.noteLoad(load, of: next.node, &hub)
         case .declares(let children):
@@ -189,6 +190,7 @@ extension HubMachine {
 
     mutating func timePassed() {
         trapsDue()
+        failingKindsDue()
         savingDue()
         if let due = fitness?.nextTick, due <= hub.now { watchFitness { $0.round(at: $1) } }
         if let due = votes?.nextTick, due <= hub.now { watchVotes { $0.proceed(at: $1) } }
@@ -205,6 +207,7 @@ extension HubMachine {
             case .arrivals: hosting.dropArrivals(&hub)
             case .confirmation: beginSweep()
             case .firstReports: endWaitForReports()
+            case .founding: tellQuorum()
             case .drain: drainDue()
             case .declared: hub.renewStops()
             case .undeclared: findUndeclared()

@@ -42,8 +42,10 @@ package struct HubMachine: Machine, Equatable {
     var isInformed = false
     /// The last value reported by ``HubNote/quorumChanged(_:members:of:)``. Until then, callers assume quorum.
     var reportedQuorum = true
-    /// This new node has not yet reported that it lacks a quorum, because the votes in the store were not counted.
+    /// This new node has not yet reported that it lacks a quorum, because it is about to find out.
     var wasUndecided = false
+    /// Until when a new node that seeks its cluster keeps its callers waiting.
+    var seeksUntil: Instant?
     var reportedSize: Int?
     /// The last test write to the shared store has failed.
     var hasProbeFailed = false
@@ -91,6 +93,7 @@ package struct HubMachine: Machine, Equatable {
         Instant.lower(&next, to: hub.decided.nextForgetting)
         Instant.lower(&next, to: flushDue)
         Instant.lower(&next, to: hub.traps.nextTick)
+        Instant.lower(&next, to: hub.failingKinds.nextTick)
         Instant.lower(&next, to: saving.nextTick)
         Instant.lower(&next, to: fitness?.nextTick)
         Instant.lower(&next, to: votes?.nextTick)
@@ -124,7 +127,9 @@ package struct HubMachine: Machine, Equatable {
 
     private mutating func take(_ event: HubEvent) {
         switch event {
-        case .recalled(let records, let members): recall(records, members)
+        case .recalled(let records, let members, let hasStates):
+            if hasStates { hub.quorum.mayFound = true }
+            recall(records, members)
         case .viewChanged(let view): see(view)
         case .linkUp(let node, let incarnation): linked(node, incarnation)
         case .received(.fitness(let message), let node, _): watchFitness { $0.hear(message, from: node, at: $1) }
@@ -135,6 +140,8 @@ package struct HubMachine: Machine, Equatable {
         case .emptyAsked(let deadline): beginEmptying(deadline)
         case .clusterSizeReset: resetClusterSize()
         case .timePassed: timePassed()
+        case .clockAdvances(let time): hosting.age(by: time)
+        case .clockAdvanced: hosting.wakeAfterAging(&hub)
         case .workContinued: hub.budget = Limits.batchWork; isContinued = false
         case .startAsked(let id, let children, let options):
             requests.ask(id, .start(children, options), deadline: options.deadline, &hub)
@@ -153,9 +160,9 @@ package struct HubMachine: Machine, Equatable {
             requests.ask(id, .change(ChangeItem(moving: child, to: node)), deadline: deadline, &hub)
         case .temporaryPinAsked(let id, let child, let node, let deadline):
             requests.ask(id, .change(ChangeItem(moving: child, to: node, isTemporary: true)), deadline: deadline, &hub)
-        case .restartAsked(let id, let child, let deadline):
+        case .restartAsked(let id, let child, let isFresh, let deadline):
             forgive(child, withKind: true)
-            requests.ask(id, .change(ChangeItem(restarting: child)), deadline: deadline, &hub)
+            requests.ask(id, .change(ChangeItem(restarting: child, isFresh: isFresh)), deadline: deadline, &hub)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
         case .restoreChanged(let status): hub.restore = status
         case .instancesStarted(let instances, let recovered):
@@ -171,6 +178,8 @@ package struct HubMachine: Machine, Equatable {
         case .stopEnded(let instance, let exit, let isFinished): stopEnded(instance, exit, isFinished: isFinished)
         case .instanceSealed(let instance, let state): hosting.sealed(instance, state, &hub)
         case .instanceNotSealed(let instance, let why): hosting.notSealed(instance, why, &hub)
+        case .stateKept(let instance, let state, let kind): hosting.keep(state, of: instance, kind, &hub)
+        case .stateRefused(let instance): hosting.refusedState(instance, &hub)
         case .stateTaken(let instance): stateTaken(by: instance)
         case .turnsCounted(let instance, let turns): hosting.counted(instance, turns, &hub)
         case .instanceEnded(let instance, let reason): hosting.ended(instance, reason, &hub)

@@ -7,6 +7,8 @@ package struct HubSetup: Sendable {
     package struct Pace: Equatable, Sendable {
         package var interval: Duration
         package var isSynchronous: Bool
+        /// Whether the kind has not chosen it.
+        package var isDefault = false
 
         package init(interval: Duration, isSynchronous: Bool) {
             self.interval = interval
@@ -23,11 +25,14 @@ package struct HubSetup: Sendable {
         /// How its state gets to replicas; `nil` if it is not replicated.
         package var replication: Pace?
         package var isEntity = false
+        package var keepsHistory = false
         /// Whether it may have a `run()`, which can change its state without a call.
         package var mayHaveBody = false
         package var isConcurrent = false
         package var hasReplicaReads = false
         package var startDeadline = Limits.operationDeadline
+        /// `nil` for the hub's.
+        package var restarts: RestartSettings?
 
         package init() {}
     }
@@ -42,7 +47,8 @@ package struct HubSetup: Sendable {
     package var distribution: any DistributionStrategy = RendezvousHashing()
     package var migration: any MigrationStrategy = HotSwap()
     package var redundancy: any RedundancyStrategy = SingleInstance()
-    package var partition: any PartitionStrategy = Divergence()
+    /// `nil` if the user has chosen none.
+    package var chosenPartition: (any PartitionStrategy)?
     package var synchronization: any SynchronizationStrategy = PubSub()
 
     package var store = DurabilitySettings.Store.none
@@ -53,7 +59,6 @@ package struct HubSetup: Sendable {
     package var savesDifferences = false
     package var minimumMembers = 1
     package var formerMembersTime = Limits.formerMembersTime
-    package var waitsForMissingMembers = false
     package var stopRetention = Limits.tombstoneLifetime
     package var clockTolerance: Duration? = Limits.clockTolerance
     /// A multiplier for timeouts, for nodes that are far apart.
@@ -62,6 +67,19 @@ package struct HubSetup: Sendable {
     package var memoryLimit = UInt64.max
 
     package init() {}
+
+    /// The chosen strategy, or else the safe one. Two sides that each have their own copies of a state would both change
+    /// it. A shared store refuses the writes of one, and processes without a saved state lose nothing by running twice.
+    package var partition: any PartitionStrategy {
+        get { chosenPartition ?? (copiesStates ? MajorityQuorum.ofHosts : Divergence()) }
+        set { chosenPartition = newValue }
+    }
+
+    /// Whether the states of the user's processes are kept in replicas or directories, and in no shared store.
+    private var copiesStates: Bool {
+        (store == .local || (store == .none && redundancy.hasSpareInstances))
+            && kinds.contains { !$0.isSystem && policy(of: $1).hasState }
+    }
 
     package func settings() -> (hub: HubSettings, durability: DurabilitySettings) {
         let hub = hubSettings
@@ -78,10 +96,13 @@ package struct HubSetup: Sendable {
         settings.declared = declared
         settings.undeclared = undeclared
         settings.restarts = restarts
+        settings.kindRestarts = kinds.compactMapValues(\.restarts)
         settings.release = release
         settings.distribution = distribution
         settings.migration = migration
         settings.partition = partition
+        settings.doubtsEmptyStart =
+            copiesStates && minimumMembers == 1 && (partition as? MajorityQuorum)?.hasChosenSize == false
         settings.synchronization = synchronization
         settings.minimumMembers = minimumMembers
         settings.formerMembersTime = formerMembersTime
@@ -107,6 +128,7 @@ package struct HubSetup: Sendable {
     private var fitnessSettings: FitnessSettings {
         var settings = FitnessSettings()
         settings.sharesStore = store == .shared
+        settings.hostsAlone = store == .local && kinds.values.contains(where: \.keepsHistory)
         settings.clockTolerance = clockTolerance
         // Each text is cut to its limit in bytes, at up to four bytes for a Unicode scalar.
         settings.shared = [
@@ -127,8 +149,10 @@ package struct HubSetup: Sendable {
         settings.distribution = distribution
         settings.margin = hub.takeoverMargin
         settings.formerMembersTime = formerMembersTime
-        settings.forbidsUncleanFailover = waitsForMissingMembers
+        settings.waitsForCopies = store != .shared && !(hub.partition is Divergence)
+        settings.countsOnlyHosts = (hub.partition as? MajorityQuorum)?.countsOnlyHosts == true
         settings.restarts = restarts
+        settings.kindRestarts = hub.kindRestarts
         settings.transactionTimeout = Limits.transactionTimeout * distance
         settings.allowsTransactions = allowsTransactions
         // Elsewhere a state that was only rewritten would count as changed, and former replicas would keep differences.
@@ -139,8 +163,9 @@ package struct HubSetup: Sendable {
     }
 
     private func policy(of kind: Kind) -> CopyPolicy {
-        // Replicas and the store get the same states, at the faster of the two paces.
-        let paces = [kind.replication, store == .none ? nil : kind.saving].compactMap(\.self)
+        // Replicas and the store get the same states, at the faster of the paces that the kind has chosen.
+        var paces = [kind.replication, store == .none ? nil : kind.saving].compactMap(\.self)
+        if paces.contains(where: { !$0.isDefault }) { paces.removeAll(where: \.isDefault) }
         var policy = CopyPolicy()
         policy.hasState = !paces.isEmpty
         policy.interval = paces.map(\.interval).min() ?? .zero

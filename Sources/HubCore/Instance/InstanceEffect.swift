@@ -48,6 +48,8 @@ package indirect enum InstanceEffect: Sendable {
     /// The next snapshot records the stop. It counts as saved only once the copies are known to refuse earlier
     /// instances.
     case stopping
+    /// The next snapshot is the last of an instance whose body has thrown.
+    case failing
     /// Send the instance's last state to the copies.
     case copyLast(HandedState)
 
@@ -80,8 +82,7 @@ package indirect enum InstanceEffect: Sendable {
         case give(HandedState)
         /// Have the actor merge a duplicate instance's state.
         case merge(HandedState, MailboxCopy)
-        /// Tell the process its role, after it has moved here.
-        case tellRole
+        case tellRole(Role)
         case terminate(InstanceEnd)
     }
 

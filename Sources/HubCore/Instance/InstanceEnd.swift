@@ -39,6 +39,10 @@ package struct InstanceEnd: Sendable {
     package var order: StopOrder?
     /// Running turns get the shutdown time before they are cancelled.
     var isGentle = false
+    /// The process restarts from its last state, which goes to the copies, or else to the hub.
+    var keepsState = false
+    /// The last state, if it goes to the hub.
+    var kept: HandedState?
     var isLastStateCopied = false
     /// The instance was idle and saved. Its successor may run already, so it writes nothing more.
     var hasPassivated = false
@@ -60,18 +64,20 @@ package struct InstanceEnd: Sendable {
     var savesState: Bool { order?.savesState == true }
     package var savesStop: Bool { stop != nil }
     package var successor: Route? { if case .redirect(let route) = refusal { route } else { nil } }
-    private var isFailure: Bool { if case .failed = exit { true } else { false } }
+    var isFailure: Bool { if case .failed = exit { true } else { false } }
 
-    /// Whether a successor needs the last state from the copies. After a failure the state is not copied, because it
-    /// may be the cause.
+    /// Whether a successor needs the last state from the copies.
     func copiesLastState(_ facts: InstanceFacts, isStopAsked: Bool) -> Bool {
-        guard facts.copies != .none, !hasPassivated, refusal == .notHere || savesState || leavesState, !isFailure else {
-            return false
-        }
+        guard facts.copies != .none, !hasPassivated, refusal == .notHere || savesState || leavesState,
+            !isFailure || keepsState, order?.dropsState != true
+        else { return false }
         // A process that has asked to stop needs its last state copied only if replies or sends may depend on that
         // save. Its stop is not recorded yet.
         return !isStopAsked || facts.copies == .synchronous || facts.hasSystemState
     }
+
+    /// Whether the hub keeps the last state for the next instance, because no copy does.
+    func leavesStateToHub(_ facts: InstanceFacts) -> Bool { keepsState && facts.handsOver && facts.copies == .none }
 
     /// Decides what becomes of the instance's state, its waiting replies and its sends.
     func remains(_ facts: InstanceFacts, hasStarted: Bool, isHidden: Bool, isStopAsked: Bool) -> Remains {
@@ -84,8 +90,8 @@ package struct InstanceEnd: Sendable {
         let isDiscarded = refusal == .stopped && order?.isScoped != true
         let isStopped = hasStarted && (refusal == .stopped || isStopAsked)
         let isHandedOver = successor != nil && facts.handsOver && !savesState && !leavesState
-        // A next instance will get the state, by a handover or from the copies.
-        let isKept = isHandedOver || (facts.copies != .none && !(isFailure && facts.isTemporary))
+        // A next instance will get the state, by a handover, from the hub or from the copies.
+        let isKept = isHandedOver || kept != nil || (facts.copies != .none && !(isFailure && facts.isTemporary))
         // This node may have been replaced as the host, so another instance may have the same sends.
         let isInDoubt = refusal == .stopped && facts.copies != .none && (order?.mayBeReplaced == true || !facts.isOwned)
         let deliversSends = order?.isTakenOver != true && (isStopped || (hasStarted && !isKept))
@@ -108,6 +114,7 @@ extension InstanceEnd {
             self.init(reason: .superseded, refusal: route.map(Refusal.redirect) ?? .notHere, isGentle: true)
         }
         self.order = order
+        keepsState = order.keepsState
         if order.savesStop { stop = SavedStop(leavesKeys: order.leavesKeys) }
     }
 

@@ -49,6 +49,8 @@ package indirect enum InstanceEvent: Sendable {
     /// The process's code is stuck on a thread that will never resume.
     case lost(HubError.Code, String)
     case quorumLost
+    /// A standby's node has lost or regained its quorum. The hub suspends and resumes only its own instances.
+    case quorumOfStandby(Bool)
     case nodeLeaves
     /// A turn has ended, or its ``InstanceFacts`` have changed.
     case changed
@@ -79,10 +81,13 @@ package struct InstanceFacts: Sendable {
 
     package let child: ChildID
     package let shutdown: Duration
+    package var kind = ProcessKind.standIn
     /// How replicas or a store get its state.
     package var copies = Copies.none
     /// Its kind passes its state to the next instance in a move.
     package var handsOver = false
+    /// Its next instance goes on from its last state, also after its body has thrown.
+    package var keepsStateAfterFailure = false
     package var isConcurrent = false
     /// It is not restarted after a failure.
     package var isTemporary = false
@@ -94,7 +99,7 @@ package struct InstanceFacts: Sendable {
     package var hasBody = true
     /// Whether it has a `terminate` that may run.
     package var terminates = true
-    /// Whether it is told of its role when it has moved here.
+    /// Whether it has a role, because its hub has replicas.
     package var hearsRole = false
     /// Its code has crashed a node, and must not serve calls for now.
     package var isPenalized = false

@@ -34,6 +34,17 @@ extension InstanceState {
         if isOwn { step.add(.releaseOwnStop) }
     }
 
+    /// Ends an instance whose body has thrown. Its running turns finish first.
+    mutating func bodyThrew(_ why: String, _ step: inout Step) {
+        var end = InstanceEnd.failed(why)
+        end.isGentle = true
+        end.keepsState = step.facts.keepsStateAfterFailure
+        // Another end may replace a lingering one, and would then save a state that its kind distrusts.
+        guard end.keepsState || !step.facts.handsOver else { return begin(end, &step) }
+        cancelPauses(where: { _ in true }, &step)
+        pause(.lingering(end), until: step.after(shutdown(step)))
+    }
+
     /// Handles the process's own request to stop. Its system state first *postpones* the stop until its sends are
     /// delivered, and then asks again with `isPostponed` false.
     mutating func stopAsked(isPostponed: Bool?, _ step: inout Step) {
@@ -102,14 +113,15 @@ extension InstanceState {
         ask(.takeDuplicateState(copy), as: .duplicate, within: Limits.handoverTime, &step)
     }
 
-    /// Saves the last state if that is needed and no code is still running, and otherwise goes on to `terminate`.
+    /// Takes the last state if that is needed and no code is still running, and otherwise goes on to `terminate`.
     mutating func copyLastState(_ step: inout Step) {
         if let stop = end?.stop, !stop.hasState || step.facts.copies == .none {
             return terminate(isLastStateCopied: true, &step)
         }
-        guard hasServed, end?.stop != nil || end?.copiesLastState(step.facts, isStopAsked: isStopAsked) == true else {
-            return terminate(isLastStateCopied: nil, &step)
-        }
+        guard hasServed, let end,
+            end.stop != nil || end.copiesLastState(step.facts, isStopAsked: isStopAsked)
+                || (end.leavesStateToHub(step.facts) && !isStopAsked)
+        else { return terminate(isLastStateCopied: nil, &step) }
         if isQuiet { take(&step) } else { terminate(isLastStateCopied: false, &step) }
     }
 
@@ -169,16 +181,20 @@ extension InstanceState {
             let remains = end.remains(step.facts, hasStarted: reportsEnd, isHidden: isHidden, isStopAsked: isStopAsked)
             step.add(.leave(remains))
         }
-        if let stop = end.stop { return reportEnd(.stopEnded(id(step), end.exit, isFinished: stop.isFinished), &step) }
+        if let stop = end.stop {
+            return reportEnd([.stopEnded(id(step), end.exit, isFinished: stop.isFinished)], &step)
+        }
         let sleeps = end.reason == .idle && end.exit == .normal && !isStopAsked
-        reportEnd(sleeps ? .slept(id(step)) : .ended(id(step), isStopAsked ? .normal : end.exit), &step)
+        var reports: [InstanceReport] = [sleeps ? .slept(id(step)) : .ended(id(step), isStopAsked ? .normal : end.exit)]
+        if let kept = end.kept, !isStopAsked { reports.insert(.kept(id(step), kept, step.facts.kind), at: 0) }
+        reportEnd(reports, &step)
     }
 
     /// Reports the end, but never before the start. Orders reach the instance until then, so that no other answer
     /// overtakes the report.
-    mutating func reportEnd(_ report: InstanceReport, _ step: inout Step) {
-        guard !isReportingStart else { return note = .owed(report) }
-        if reportsEnd { step.add(.report(report)) }
+    mutating func reportEnd(_ reports: [InstanceReport], _ step: inout Step) {
+        guard !isReportingStart else { return note = .owed(reports) }
+        if reportsEnd { for report in reports { step.add(.report(report)) } }
         reportsEnd = false
         note = .none
         step.add(.forget)

@@ -41,6 +41,21 @@ extension InstanceState {
         step.add(.begin(asked, work))
     }
 
+    /// Pauses for a move. If the body is overdue, calls go on, and the pause begins when the body has ended.
+    mutating func seal(_ order: SealOrder, _ step: inout Step) {
+        note = .none
+        if pauses.contains(where: \.isReverting) { return step.add(.report(.notSealed(order.instance, .reverts))) }
+        cancelPauses(where: { $0.isMove || $0.isSnapshot }, &step)
+        if isBodyOverdue, isBodyRunning { return note = .waitingMove(order, until: step.after(Limits.overdueBody)) }
+        pause(.move(order), until: step.after(order.retention))
+    }
+
+    mutating func giveUpWaitingMove(_ fault: SealFault, _ step: inout Step) {
+        guard let move = waitingMove else { return }
+        note = .none
+        step.add(.report(.notSealed(move.order.instance, fault)))
+    }
+
     /// Advances the first pause if the turns or the body that it waits for have ended. Returns whether it did.
     mutating func proceed(_ step: inout Step) -> Bool {
         let facts = step.facts
@@ -50,8 +65,8 @@ extension InstanceState {
         case (.snapshot, .turns) where facts.isConcurrent && facts.hasSystemState:
             ask(.awaitSystemState, as: .systemState, within: Limits.pauseLimit, &step)
         case (.snapshot, .turns) where facts.isConcurrent || !isBusy, (.move, .body) where isQuiet: take(&step)
-        case (.move, .turns) where !isBusy, (.merge, .turns) where !isBusy:
-            wait(for: .body, until: step.after(facts.shutdown))
+        case (.move, .turns) where !isBusy: wait(for: .body, until: step.after(Limits.pauseLimit))
+        case (.merge, .turns) where !isBusy: wait(for: .body, until: step.after(facts.shutdown))
         case (.merge(let order), .body) where isQuiet: ask(.merge(order.state, mailbox.copyOfFinishedTurns()), &step)
         case (.handover(let order), .turns): ask(.give(order.state), &step)
         case (.opening(let start), .turns):
@@ -59,7 +74,7 @@ extension InstanceState {
             // copies: they would wait for the fence anyway, and until then a newer state can still replace this one.
             let asks = facts.copies == .synchronous || (facts.copies != .none && !start.isHandedOver)
             if asks { ask(.recover(start), &step) } else { serve(from: start, &step) }
-        case (.roleChange, .turns): ask(.tellRole, &step)
+        case (.roleChange(let role), .turns): ask(.tellRole(role), &step)
         case (.lingering(let end), _) where !isBusy: begin(end, by: pauses[0].due, &step)
         case (.end, .turns) where isQuiet, (.end, .cancelledTurns) where isQuiet: leaveDuplicateState(&step)
         default: return false
@@ -72,7 +87,7 @@ extension InstanceState {
         ask(work, as: .taking(mailbox.copyOfFinishedTurns()), within: Limits.handoverTime, &step)
     }
 
-    /// Passes a finished snapshot to a reader, the target of a move, a surviving duplicate, or the copies.
+    /// Passes a finished snapshot to a reader, the target of a move, a surviving duplicate, the hub or the copies.
     mutating func snapshotTaken(_ result: Result<HandedState, SealFault>, _ step: inout Step) {
         var state: HandedState
         do { state = try result.get() } catch { return abort(0, error, &step) }
@@ -94,8 +109,15 @@ extension InstanceState {
             step.add(.snapshot(.success(state), reader: reader))
         case .move where step.facts.copies == .none: handOver(state, &step)
         case .move: ask(.label(state), as: .labelling, &step)
+        case _ where step.facts.copies == .none:
+            if var end {
+                end.kept = state
+                note = .end(end)
+            }
+            terminate(isLastStateCopied: nil, &step)
         default:
             if end?.stop != nil { step.add(.stopping) }
+            if end?.isFailure == true { step.add(.failing) }
             step.add(.copyLast(state))
             // If the save times out, a sleep becomes a restart. With synchronous copies the restarted instance would
             // wait for the same store, so the save gets the whole shutdown time.
@@ -165,7 +187,8 @@ extension InstanceState {
             if fault != .busy { step.add(.warn(.notMerged(fault.text))) }
             return copyLastState(&step)
         case (.end, _):
-            let isLoss = step.facts.copies == .atIntervals && end?.stop == nil && fault != .busy
+            let mayLose = step.facts.copies == .atIntervals || end?.keepsState == true
+            let isLoss = mayLose && end?.stop == nil && fault != .busy
             if isLoss { step.add(.warn(.lastStateLost(fault.text))) }
             return terminate(isLastStateCopied: false, &step)
         case (.snapshot(nil), _) where fault.isLasting && step.facts.copies == .synchronous:
@@ -181,6 +204,7 @@ extension InstanceState {
     }
 
     mutating func timePassed(_ callersWait: Duration, _ step: inout Step) {
+        if let move = waitingMove, move.until <= step.now { giveUpWaitingMove(.bodyRuns, &step) }
         guard let index = pauses.firstIndex(where: { $0.due.map { $0 <= step.now } == true }) else { return }
         if pauses[index].isTaking { step.add(.cancelTaking) }
         switch (pauses[index].purpose, pauses[index].stage) {
@@ -201,6 +225,9 @@ extension InstanceState {
         case (.end, _):
             step.add(.warn(.abandoned(unfinished: "terminate")))
             passOnPendingMessages(&step)
+        case (.move(let order), .body):
+            isBodyOverdue = true
+            seal(order, &step)
         case (_, .body): abort(index, .bodyRuns, &step)
         default: abort(index, .busy, &step)
         }

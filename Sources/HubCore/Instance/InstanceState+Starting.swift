@@ -89,7 +89,7 @@ extension InstanceState {
     mutating func serve(from start: StartingState?, _ step: inout Step) {
         cancelPauses(where: { _ in true }, &step)
         enter(from: start, &step)
-        if isHidden, step.facts.hearsRole { pause(.roleChange) }
+        if isHidden, step.facts.hearsRole { pause(.roleChange(.active)) }
         phase = .serving
         note = .none
         isHidden = false

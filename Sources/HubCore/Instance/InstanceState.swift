@@ -47,8 +47,8 @@ package struct InstanceState: Sendable {
         case handover(HandoverOrder)
         /// A hidden instance enters service. Stages: working, and over between attempts to reach the copies.
         case opening(StartingState)
-        /// A process that has moved here is told its role. Stages: working.
-        case roleChange
+        /// The process is told its role, after a move or a change of the quorum. Stages: working.
+        case roleChange(Role)
         /// The state could not be saved. No turn starts until `judged` says whether the instance reverts to its last
         /// saved state, because that turn would be reverted too. Stages: over.
         case verdict
@@ -79,6 +79,7 @@ package struct InstanceState: Sendable {
         var isSnapshot: Bool { if case .snapshot = purpose { true } else { false } }
         var isVerdict: Bool { if case .verdict = purpose { true } else { false } }
         var isReverting: Bool { if case .reverting = purpose { true } else { false } }
+        var isRoleChange: Bool { if case .roleChange = purpose { true } else { false } }
         var isLingering: Bool { if case .lingering = purpose { true } else { false } }
 
         var isTaking: Bool {
@@ -91,7 +92,7 @@ package struct InstanceState: Sendable {
         /// Whether `run()` must not run during this stage.
         var barsBody: Bool {
             switch (purpose, stage) {
-            case (.snapshot, _), (.verdict, _), (.move, .turns), (.merge, .turns): false
+            case (.snapshot, _), (.verdict, _), (.roleChange, _), (.move, .turns), (.merge, .turns): false
             default: true
             }
         }
@@ -104,8 +105,10 @@ package struct InstanceState: Sendable {
         case state(HandedState)
         /// How the instance ends, or will end once its actor has been made.
         case end(InstanceEnd)
-        /// The report of the end, held back until the start has been reported.
-        case owed(InstanceReport)
+        /// The reports of the end, held back until the start has been reported.
+        case owed([InstanceReport])
+        /// A move that waits for an overdue body, while calls are served.
+        case waitingMove(SealOrder, until: Instant)
     }
 
     /// The handling of one event: its inputs, and the effects so far.
@@ -144,6 +147,10 @@ package struct InstanceState: Sendable {
     /// `false` once its hub has no more use for a report, as after a failed start.
     var reportsEnd = true
     var isReportingStart = false
+    /// An active process has been told that it is passive, because another node may have taken it over.
+    private var isToldPassive = false
+    /// The last body did not end soon after a move had cancelled it.
+    var isBodyOverdue = false
     /// The idle instance has closed its mailbox for good. The next event, such as an arriving call, ends it.
     package private(set) var isPassivating = false
 
@@ -154,13 +161,18 @@ package struct InstanceState: Sendable {
 
     /// Whether the end of a turn must be followed by `changed`.
     package var isPaused: Bool { !pauses.isEmpty }
-    package var isBodyBarred: Bool { mailbox.isSuspended || pauses.contains { $0.barsBody } }
+    package var isBodyBarred: Bool {
+        mailbox.isSuspended || pauses.contains { $0.barsBody || (isBodyOverdue && $0.isMove) }
+    }
     /// Whether the instance is moving or ending, so that a snapshot taken now may be its last.
     package var isHandingOver: Bool { phase >= .ending || pauses.contains(where: \.isMove) }
     package var isBodyRunning: Bool { body == .runs || body == .cancelled }
     package var end: InstanceEnd? { if case .end(let end) = note { end } else { nil } }
     var isQuiet: Bool { mailbox.runningCount == 0 && !isBodyRunning }
-    private var nextTick: Instant? { pauses.reduce(into: nil) { Instant.lower(&$0, to: $1.due) } }
+    var waitingMove: (order: SealOrder, until: Instant)? {
+        if case .waitingMove(let order, let until) = note { (order, until) } else { nil }
+    }
+    private var nextTick: Instant? { pauses.reduce(into: waitingMove?.until) { Instant.lower(&$0, to: $1.due) } }
     func id(_ step: Step) -> InstanceID { InstanceID(child: step.facts.child, epoch: mailbox.epoch) }
 
     /// Whether its system state may still save a stop request.
@@ -221,10 +233,11 @@ package struct InstanceState: Sendable {
             step.add(.forget)
         case (.stateRefused(let why), .making):
             ownsEpoch = false
+            if reportsEnd { step.add(.report(.refusedState(id(step)))) }
             fail(.initializerThrew(why), ending: .failed(why), &step)
         case (.startReported, _):
             isReportingStart = false
-            if case .owed(let report) = note { reportEnd(report, &step) }
+            if case .owed(let reports) = note { reportEnd(reports, &step) }
 
         case (.handOver(let order), .hidden) where !order.state.isDuplicate: pause(.handover(order))
         case (.open(let order), .hidden): open(order, &step)
@@ -236,14 +249,13 @@ package struct InstanceState: Sendable {
         case (.judged(let reverts), .serving):
             // An instance that reverts keeps its mailbox closed until it ends. A move would delay that end.
             if reverts, let move = pauses.firstIndex(where: \.isMove) { abort(move, .reverts, &step) }
+            if reverts { giveUpWaitingMove(.reverts, &step) }
             cancelPauses(where: { $0.isVerdict || (reverts && $0.isSnapshot) }, &step)
             if reverts { pause(.reverting) }
-        case (.seal(let order), .serving) where pauses.contains(where: \.isReverting):
-            step.add(.report(.notSealed(order.instance, .reverts)))
-        case (.seal(let order), .serving):
-            cancelPauses(where: { $0.isMove || $0.isSnapshot }, &step)
-            pause(.move(order), until: step.after(order.retention))
-        case (.unseal, .serving): cancelPauses(where: \.isMove, &step)
+        case (.seal(let order), .serving): seal(order, &step)
+        case (.unseal, .serving):
+            note = .none
+            cancelPauses(where: \.isMove, &step)
         case (.handOver(let order), .serving) where order.state.isDuplicate:
             cancelPauses(where: \.isSnapshot, &step)
             pause(.merge(order), until: step.after(Limits.retention))
@@ -252,9 +264,12 @@ package struct InstanceState: Sendable {
             step.add(.renewed(epoch))
         case (.suspend, .serving):
             step.effects += [.refuse(mailbox.suspend(), .partitioned), .suspended, .cancelTurns(mailbox.runningTurns)]
+            tell(.passive, step)
         case (.resume, .serving) where mailbox.isSuspended:
             _ = mailbox.open()  // No call waits at a suspended mailbox.
+            tell(.active, step)
             if isPaused { _ = mailbox.seal() }
+        case (.quorumOfStandby(let hasQuorum), .serving): tell(hasQuorum ? .active : .passive, step)
         // The hub does not suspend an instance that it has told to end, so the lost quorum cancels its turns here.
         case (.quorumLost, _) where phase == .ending || pauses.contains(where: \.isLingering):
             mailbox.interrupt()
@@ -264,7 +279,8 @@ package struct InstanceState: Sendable {
         case (.stopAsked(let isPostponed), _): stopAsked(isPostponed: isPostponed, &step)
         case (.bodyEnded(let failure), _):
             body = body == .cancelled ? .due : .over
-            if body == .over, let failure { begin(.failed(failure), &step) }
+            if body == .over, let failure { bodyThrew(failure, &step) }
+            if let move = waitingMove { seal(move.order, &step) }
         case (.idled, .serving): begin(InstanceEnd(reason: .idle, exit: .normal, isGentle: true), &step)
         case (.replaced(let exit), .serving): begin(InstanceEnd(reason: .superseded, exit: exit), &step)
         case (.promoted, .serving):
@@ -276,6 +292,13 @@ package struct InstanceState: Sendable {
         case (.timePassed(let callersWait), _): timePassed(callersWait, &step)
         default: finishWork(with: event, &step)
         }
+    }
+
+    /// Tells an active process whether it may still act as one. Nothing else about the instance changes.
+    private mutating func tell(_ role: Role, _ step: Step) {
+        guard step.facts.hearsRole, !step.facts.isPassive, isToldPassive != (role == .passive) else { return }
+        isToldPassive.toggle()
+        pause(.roleChange(role))
     }
 
     /// Takes the result of the current work. Any other event has come too late, or in the wrong phase.
@@ -299,8 +322,9 @@ package struct InstanceState: Sendable {
         if body == .runs, !mayRun {
             body = .cancelled
             step.add(.cancelBody)
-        } else if body == .due, mayRun {
+        } else if body == .due, mayRun, !pauses.contains(where: \.isRoleChange) {
             body = step.facts.hasBody && !step.facts.isPassive ? .runs : .over
+            isBodyOverdue = false
             if body == .runs { step.add(.startBody) }
         }
     }

@@ -15,6 +15,8 @@ package struct StartingState: Sendable {
     var isHandedOver = false
     /// `state` holds every update that was acknowledged.
     var isUnbroken = false
+    /// See ``StartOrder/isFresh``.
+    private var isFresh = false
 
     /// The process is stopped. The instance runs none of its code, and only finishes the stop. See ``StopMachine``.
     package var isStopped = false
@@ -29,6 +31,7 @@ package struct StartingState: Sendable {
         own = order.state
         epoch = order.epoch
         activation = order.activation
+        isFresh = order.isFresh
         isStopped = order.finishesStop
         leavesKeys = order.leavesKeys
     }
@@ -48,6 +51,7 @@ package struct StartingState: Sendable {
     package func activating(_ child: Child) -> Activating {
         var activating = Activating(child, under: epoch, own: own)
         activating.isHandedOver = isHandedOver
+        activating.isFresh = isFresh
         return activating
     }
 

@@ -32,6 +32,8 @@ package enum LinkLoss: Hashable, Sendable {
     case untrustedByPeer(TrustFault)
     /// Without TLS both ends must be on this machine.
     case notLoopback
+    /// Without TLS both ends must belong to one account. This is the peer's user id, if the kernel tells it.
+    case otherAccount(UInt32?)
     /// The peer is no longer a member.
     case forgotten
     case shutdown
@@ -88,6 +90,10 @@ extension LinkLoss: CustomStringConvertible {
         case .untrusted(let fault): "the peer is not trusted: \(fault)"
         case .untrustedByPeer(let fault): "the peer does not trust this node: \(fault)"
         case .notLoopback: "without TLS both ends must be on loopback"
+        case .otherAccount(let user):
+            "without TLS both ends must belong to one account, and "
+                + (user.map { "the peer has the user id \($0)" } ?? "the kernel does not tell the peer's")
+                + ": run the nodes as one user, or give them a secret"
         case .forgotten: "the peer is no longer a member"
         case .shutdown: "this node is shutting down"
         }
@@ -100,7 +106,7 @@ extension LinkLoss {
         case .refused(.nameTaken): .nameTaken
         case .refusedByPeer(let refusal) where refusal.reason == .nameTaken || refusal.reason == .ownName: .nameTaken
         case .refused, .refusedByPeer, .unsupportedRelease: .refused
-        case .untrusted, .untrustedByPeer, .notLoopback: .untrusted
+        case .untrusted, .untrustedByPeer, .notLoopback, .otherAccount: .untrusted
         default: .connectionLost
         }
     }
@@ -139,6 +145,7 @@ extension LinkLoss {
         case .untrusted: "untrusted"
         case .untrustedByPeer: "untrusted-by-peer"
         case .notLoopback: "not-loopback"
+        case .otherAccount: "other-account"
         case .forgotten: "forgotten"
         case .shutdown: "shutdown"
         }

@@ -35,6 +35,8 @@ package struct Mailbox: Hashable, Sendable {
         var backlog: [Backlog] = []
         /// The last turn that has led a transaction. It may have ended.
         var lead: TurnID?
+        /// The turns for ``DueTimers`` that wait or run, with the times up to which they fire timers.
+        var timerTurns: [TurnID: WallTime] = [:]
 
         static let none = Traffic()
     }
@@ -132,6 +134,20 @@ extension Mailbox {
         guard isOpen, running.isEmpty else { return false }
         running.insert(Turn(id: turn, request: nil))
         return true
+    }
+
+    /// Admits a turn for the timers that must run before a call. No later call overtakes it.
+    ///
+    /// - Parameter continues: whether the running turn is for the same timers. The new one then comes next.
+    /// - Returns: `nil` if an earlier turn fires these timers, or the mailbox refuses calls.
+    package mutating func admit(_ turn: TurnID, for due: DueTimers, continues: Bool) -> LocalAdmission? {
+        guard refusalOfPhase == nil, continues || !traffic.timerTurns.values.contains(where: { $0 >= due.latest })
+        else { return nil }
+        let mayRun = mayRun([])
+        let own = Turn(id: turn, request: nil)
+        traffic.timerTurns[turn] = due.arrival
+        if mayRun { start(own) } else { traffic.waiting.append(forTimers: own, isNext: continues) }
+        return mayRun ? .run : .wait
     }
 
     /// Admits a remote call, or a local call that has to wait.
@@ -237,8 +253,13 @@ extension Mailbox {
     /// Whether a call may start now. A call-back may if the innermost turn waits for it, so that the call-backs of one
     /// chain run one at a time too.
     private func mayRun(_ chain: [TurnID]) -> Bool {
-        if isOpen, running.isEmpty || isConcurrent { return true }
+        if isOpen, takesAnyTurn { return true }
         return innermost.map(chain.contains) ?? running.contains(anyOf: chain)
+    }
+
+    /// Whether a turn may start that no running one waits for. Even concurrent turns wait for ``DueTimers``.
+    private var takesAnyTurn: Bool {
+        running.isEmpty || (isConcurrent && (box.isEmpty || !box[0].timerTurns.keys.contains(where: runs)))
     }
 
     /// The running turn that started last; `nil` if turns are concurrent.
@@ -342,6 +363,7 @@ extension Mailbox {
     package mutating func finish(_ turn: TurnID, reply: StoredReply? = nil) -> Ended? {
         guard let ended = running.remove(turn) else { return nil }
         version &+= 1
+        if !box.isEmpty, !box[0].timerTurns.isEmpty { box[0].timerTurns[turn] = nil }
         var answered: [TurnID] = []
         if let request = ended.request {
             answered = traffic.waiting.end(request)
@@ -362,7 +384,7 @@ extension Mailbox {
         }
         guard isOpen else { return [] }
         var starts: [Turn] = []
-        while running.isEmpty || isConcurrent, let next = traffic.waiting.popFirst() {
+        while takesAnyTurn, let next = traffic.waiting.popFirst() {
             running.insert(next)
             starts.append(next)
         }
@@ -447,7 +469,11 @@ extension Mailbox {
         return (removeWaiting(), running.turns)
     }
 
-    private mutating func removeWaiting() -> [TurnID] { box.isEmpty ? [] : traffic.waiting.removeAll() }
+    private mutating func removeWaiting() -> [TurnID] {
+        if box.isEmpty { return [] }
+        box[0].timerTurns = box[0].timerTurns.filter { runs($0.key) }
+        return traffic.waiting.removeAll()
+    }
 
     /// Adopts a higher epoch; a lower one is ignored.
     ///

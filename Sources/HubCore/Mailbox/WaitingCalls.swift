@@ -48,6 +48,11 @@ struct WaitingCalls: Hashable, Sendable {
         if let request = call.request { begin(request, as: call.id) }
     }
 
+    /// Queues a turn for due timers, at the end or right behind the call-backs.
+    mutating func append(forTimers turn: Turn, isNext: Bool) {
+        queue.insert(Queued(turn: turn), at: isNext ? callBacks : queue.count)
+    }
+
     /// Queues a call that a running turn waits for.
     mutating func append(_ call: Turn, callingBack chain: [TurnID]) {
         queue.insert(Queued(turn: call, chain: chain), at: callBacks)

@@ -129,6 +129,8 @@ struct Suspicion: Equatable {
     var confirmers: [NodeName]
     /// When this node probes the suspect itself, if it has not yet.
     var checkAt: Instant
+    /// After this node's own pause, the suspect has at least until then to refute.
+    var graceUntil = Instant(nanoseconds: .min)
 }
 
 /// A flapping member's exclusion from placement.

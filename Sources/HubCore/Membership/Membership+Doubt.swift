@@ -49,7 +49,8 @@ extension Membership {
         if nextGossip != nil { nextGossip = now }
         for name in suspects {
             guard var entry = table[name], case .suspected(var suspicion) = entry.stage else { continue }
-            suspicion.since = now
+            suspicion.since = min(now, suspicion.since.advanced(by: gap))
+            suspicion.graceUntil = now.advanced(by: settings.suspicionMinimum)
             suspicion.checkAt = now.advanced(by: settings.suspicionMinimum / 4)
             suspicion.confirmers = Array(suspicion.confirmers.filter { $0 != self.name }.prefix(1))
             if suspicion.confirmers.isEmpty { suspicion.confirmers = [self.name] }

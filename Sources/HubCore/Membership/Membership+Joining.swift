@@ -100,7 +100,21 @@ extension Membership {
         case .refused: seeds[index].refusals += 1
         case .unreachable, .turnedAway, .otherNode, .nameTaken: break
         }
-        if isJoining { sweepJoining() }
+        if isJoining { return sweepJoining() }
+        if !mayFound, hasRuledOutOtherCluster { isViewDirty = true }
+    }
+
+    /// Whether the seeds show that no larger cluster runs out of reach. A seed that refuses connections runs no node.
+    ///
+    /// A node that is alone cannot tell whether the others are new too. So only the lowest seed goes first, and only if
+    /// no seed is silent.
+    var hasRuledOutOtherCluster: Bool {
+        func isHost(_ member: Member) -> Bool { member.traits.weight > 0 }
+        func member(at seed: Seed) -> Member? { seed.node.flatMap { table[$0]?.settled } }
+        let configured = seeds.filter { $0.foundAt == nil && member(at: $0).map(isHost) != false }
+        let silent = configured.count { !$0.isFutile && member(at: $0) == nil }
+        if case let others = settled.count(where: isHost), others > 0 { return others >= silent }
+        return !settings.discoversNodes && silent == 0 && configured.min { $0.address < $1.address }?.isOwn != false
     }
 
     /// Takes the next step of joining: starts serving if possible, or else requests a member's table.

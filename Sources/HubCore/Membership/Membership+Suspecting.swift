@@ -76,7 +76,7 @@ extension Membership {
         for name in suspects {
             guard let entry = table[name], case .suspected(let suspicion) = entry.stage else { continue }
             let hasProbedItself = suspicion.confirmers.contains(self.name)
-            let isOver = suspicion.since.advanced(by: timeout(suspicion)) <= now
+            let isOver = max(suspicion.since.advanced(by: timeout(suspicion)), suspicion.graceUntil) <= now
             if hasProbedItself, isOver {
                 bury(.dead(entry.memberID, .silence))
             } else if !hasProbedItself, suspicion.checkAt <= now || isOver {

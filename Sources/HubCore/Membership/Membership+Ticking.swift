@@ -94,6 +94,8 @@ extension Membership {
         var view = MemberView(
             version: viewVersion, node: name, status: status, members: members, departures: departures)
         view.isPartial = !expected.isEmpty
+        mayFound = mayFound || hasRuledOutOtherCluster
+        view.mayFound = mayFound
         actions.append(.viewChanged(view))
     }
 

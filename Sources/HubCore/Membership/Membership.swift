@@ -25,6 +25,8 @@ package struct Membership: Equatable, Sendable {
     var formerIncarnations: Deque<Incarnation> = []
     var phase = Phase.idle
     var seeds: [Seed] = []
+    /// See ``MemberView/mayFound``. Once set, it stays so.
+    var mayFound = false
 
     // The member table.
     var table: [NodeName: MemberEntry] = [:]

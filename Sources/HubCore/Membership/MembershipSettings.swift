@@ -37,6 +37,8 @@ package struct MembershipSettings: Hashable, Sendable {
     package var dampingMinimum = Limits.dampingMinimum
     package var dampingMaximum = Limits.dampingMaximum
     package var deadRemembered = Limits.deadRemembered
+    /// Whether the node looks for others in DNS or in a store, so that it cannot know how many there are.
+    package var discoversNodes = false
 
     package init() {}
 

@@ -7,6 +7,7 @@ package enum HubMessage: Equatable, Sendable {
     case move(MoveMessage)
     /// The sender cannot run these kinds, and is no candidate for their children.
     case lacking([ProcessKind])
+    indirect case kinds(KindMessage)
     /// How large the cluster is, as far as the sender knows.
     case cluster(ClusterNews)
     /// The sender's load, 0 to 1, for distribution strategies.

@@ -32,6 +32,7 @@ package struct HandedState: Hashable, Sendable {
         var continues: JournalPosition?
         var fields: FieldRow?
         var history: HistoryTail?
+        var ownBytes = 0
     }
 
     /// At most one element.
@@ -86,6 +87,12 @@ package struct HandedState: Hashable, Sendable {
     package var history: HistoryTail? {
         get { extras.first?.history }
         set { if newValue != nil || history != nil { extra.history = newValue } }
+    }
+
+    /// In a transaction's row, the size of the entity's own state; 0 if it keeps a journal. It is not encoded.
+    package var ownBytes: Int {
+        get { extras.first?.ownBytes ?? 0 }
+        set { if newValue != ownBytes { extra.ownBytes = newValue } }
     }
 
     /// Returns the same content with another instance's mailbox, and without a lineage.

@@ -58,6 +58,8 @@ public struct MoveCause: Hashable, Sendable {
 public struct MovePlan: Hashable, Sendable {
     package var isHot = true
     package var handsOver = true
+    /// Whether a child that hands no state over still gets its new instance first.
+    package var overlaps = true
     package var retention = Limits.retention
     /// How long to postpone the move; `nil` to move now.
     package var wait: Duration?
@@ -71,8 +73,8 @@ public struct MovePlan: Hashable, Sendable {
         MovePlan(handsOver: handover, retention: retention)
     }
 
-    /// Ends the old instance before creating the new one, without a handover. Use it for processes that hold an
-    /// exclusive resource.
+    /// Ends the old instance before creating the new one, without a handover. A state that is neither stored nor
+    /// replicated is lost.
     public static let cold = MovePlan(isHot: false)
 
     /// Keeps the child in place and asks the strategy again in a minute. A leaving node does a hot move instead.
@@ -84,7 +86,15 @@ public struct MovePlan: Hashable, Sendable {
 
 /// A strategy that creates the new instance while the old one still serves, then hands over the state.
 public struct HotSwap: MigrationStrategy, Hashable {
-    package let plan: MovePlan
+    package private(set) var plan: MovePlan
+
+    /// The strategy of a hub that has chosen none. A kind without a handover may keep its data elsewhere, and its
+    /// initializer must then see all that the old instance has written. So that instance ends first.
+    package static var unchosen: HotSwap {
+        var strategy = HotSwap()
+        strategy.plan.overlaps = false
+        return strategy
+    }
 
     /// Creates the strategy; `retention` is how long running turns may take to finish before a move.
     public init(retention: Duration = .seconds(5), handover: Bool = true) {
@@ -104,7 +114,7 @@ public struct ColdSwap: MigrationStrategy, Hashable {
 }
 
 extension MigrationStrategy where Self == HotSwap {
-    /// The default strategy: processes keep their state, and calls pause briefly.
+    /// Makes each new instance first, even for a kind without a handover, so that calls pause only briefly.
     ///
     /// - Parameters:
     ///   - retention: how long running turns may take to finish before a move.

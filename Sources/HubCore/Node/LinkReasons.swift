@@ -14,7 +14,7 @@ extension LinkEnd {
             case .failed, .noListener, .unreachable, .unresolved: .broken
             // This node's own decision, whatever the peer did.
             case .slowReader, .garbage, .replaced, .duplicate, .evicted, .late, .refused, .refusedByPeer, .untrusted,
-                .untrustedByPeer, .notLoopback, .forgotten, .shutdown, .unsupportedRelease:
+                .untrustedByPeer, .notLoopback, .otherAccount, .forgotten, .shutdown, .unsupportedRelease:
                 .ours
             }
     }
@@ -34,7 +34,8 @@ extension DialFault {
             guard let fault = DialFault(refusal.reason) else { return nil }
             self = fault
         case .noListener: self = .refused
-        case .untrusted, .untrustedByPeer, .notLoopback, .garbage, .unsupportedRelease: self = .turnedAway
+        case .untrusted, .untrustedByPeer, .notLoopback, .otherAccount, .garbage, .unsupportedRelease:
+            self = .turnedAway
         case .closedByPeer, .goodbye, .failed, .unreachable, .unresolved, .silent, .slowReader, .nameClash, .late:
             self = .unreachable
         }

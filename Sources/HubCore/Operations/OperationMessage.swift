@@ -117,6 +117,8 @@ package struct ChangeItem: Hashable, Sendable {
     /// removes such a pin.
     package var isTemporary = false
     package var isRestart = false
+    /// The restart discards the child's unsaved state.
+    package var isFresh = false
 
     package init(moving child: ChildID, to host: NodeName?, isTemporary: Bool = false) {
         self.child = child
@@ -125,8 +127,9 @@ package struct ChangeItem: Hashable, Sendable {
         known = .zero
     }
 
-    package init(restarting child: ChildID) {
+    package init(restarting child: ChildID, isFresh: Bool = false) {
         self.child = child
+        self.isFresh = isFresh
         known = .zero
         isRestart = true
     }

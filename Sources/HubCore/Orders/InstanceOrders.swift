@@ -23,6 +23,8 @@ package struct StartOrder: Equatable, Sendable {
     /// When the start was requested. Set if the shared store must be checked for a stop of the child since then.
     package var since: Stamp?
     package var state: HandedState?
+    /// If the previous instance has failed, what it saved only at its end is not used.
+    package var isFresh = false
     package var role = Role.active
     /// Set if `child` is a caller's guess, and the stored specification is not read yet. The start fails if they
     /// differ.
@@ -125,6 +127,10 @@ package struct StopOrder: Equatable, Sendable {
     package var leavesState = false
     /// The child moves without a handover, so its successor needs the final state from replicas or the store.
     package var savesState = false
+    /// The child restarts on this node, from this instance's last state.
+    package var keepsState = false
+    /// The child restarts without what this instance has not saved.
+    package var dropsState = false
     /// The stop has a ``StopScope``, which alone decides what is erased.
     package var isScoped = false
     /// Another node may have run the child from the saved state, so the stop may be meant for that instance.

@@ -21,6 +21,10 @@ package enum InstanceReport: Equatable, Sendable {
     indirect case sealed(InstanceID, HandedState)
     /// The instance's state could not be captured for a move.
     case notSealed(InstanceID, SealFault)
+    /// The last state of an instance that has no copies, for its successor. The report of its end follows.
+    indirect case kept(InstanceID, HandedState, ProcessKind)
+    /// The instance could not apply the state that it was to start from. A failure report follows.
+    case refusedState(InstanceID)
     case failed(InstanceID, StartFault)
     case ended(InstanceID, ExitReason)
     /// An instance that was ordered to save its stop has ended. If it was made only for that, it reports no start.

@@ -32,7 +32,11 @@ package struct QuorumWatch: Equatable, Sendable {
     private var recentLeaves: [RecentLeave] = []
     private let minimumMembers: Int
     private let isQuorumRequired: Bool
+    /// The members that count for the quorum.
     private var present: [Present] = []
+    private var memberCount = 0
+    /// Whether this node may begin a cluster that it has not heard of. See ``MemberView/mayFound``.
+    var mayFound = true
     private var missing: [Missing] = []
     private var size: Int
     /// The size before the leaves that came while members were missing, or zero. Joins undo such leaves.
@@ -63,7 +67,9 @@ package struct QuorumWatch: Equatable, Sendable {
     package var isIdle: Bool { !isQuorumRequired }
     package var members: Int { present.count }
 
-    var hasMinimum: Bool { hasBegun || present.count >= minimumMembers }
+    var hasMinimum: Bool { hasBegun || memberCount >= minimumMembers }
+    /// Whether this node has no states, and waits for a cluster that may have some.
+    var seeksCluster: Bool { !hasBegun && !mayFound }
     /// The peak number of members, minus those that left gracefully.
     package var knownSize: Int { size }
 
@@ -78,6 +84,8 @@ package struct QuorumWatch: Equatable, Sendable {
     /// - Returns: whether a member fell silent, and so may still run its children.
     package mutating func see(_ view: MemberView, _ strategy: any PartitionStrategy, at now: Instant) -> Bool {
         guard isQuorumRequired, view.status != .left else { return false }
+        memberCount = view.members.count
+        if view.mayFound { mayFound = true }
         var left = 0
         var lost = 0
         var silent = 0
@@ -92,7 +100,7 @@ package struct QuorumWatch: Equatable, Sendable {
                 if way == .silent { silent += 1 }
             }
         }
-        present = view.members.map { Present(name: $0.name, incarnation: $0.incarnation) }
+        present = counted(in: view).map { Present(name: $0.name, incarnation: $0.incarnation) }
         let returned = missing.count { view.contains($0.name) }
         missing.removeAll { view.contains($0.name) }
         missing.removeFirst(max(0, missing.count - Limits.lostMembers))
@@ -112,6 +120,10 @@ package struct QuorumWatch: Equatable, Sendable {
         if missing.isEmpty || present.count >= fullSize { fullSize = 0; deferredLeaves = 0 }
         if lost > 0 || !hasQuorum || isOutnumbered || verdict != nil { judge(in: view, strategy, at: now) }
         return silent > 0
+    }
+
+    private func counted(in view: MemberView) -> [Member] {
+        majority?.countsOnlyHosts == true ? view.members.filter { $0.traits.weight > 0 } : view.members
     }
 
     /// Takes the verdict of ``VoteWatch``. The size is still kept, for members whose strategy counts nodes.
@@ -165,8 +177,8 @@ package struct QuorumWatch: Equatable, Sendable {
 
     mutating func judge(in view: MemberView, _ strategy: any PartitionStrategy, at now: Instant) {
         let lost = missing.map { ClusterView.Loss(name: $0.name, age: $0.since.duration(to: since ?? now)) }
-        let cluster = ClusterView(node: view.node, members: view.members, size: size, lost: lost)
-        hasQuorum = hasMinimum && verdict ?? strategy.hasQuorum(in: cluster)
+        let cluster = ClusterView(node: view.node, members: counted(in: view), size: size, lost: lost)
+        hasQuorum = hasMinimum && !seeksCluster && verdict ?? strategy.hasQuorum(in: cluster)
         if hasQuorum { hasBegun = true }
         since = hasQuorum ? nil : since ?? now
     }

@@ -37,8 +37,8 @@ public struct DynamicQuorum: PartitionStrategy, Hashable {
     /// How long a missing member counts toward the cluster size.
     public var threshold: Duration
 
-    /// Creates the strategy; by default, half of the members of the last 30 seconds must remain.
-    public init(percent: Int = 50, threshold: Duration = .seconds(30)) {
+    /// Creates the strategy; by default, more than half of the members of the last 30 seconds must remain.
+    public init(percent: Int = 51, threshold: Duration = .seconds(30)) {
         self.percent = percent
         self.threshold = threshold
     }
@@ -56,11 +56,23 @@ public struct MajorityQuorum: PartitionStrategy, Hashable {
     public var initialSize: Int
     /// Whether the cluster size grows beyond `initialSize` as members join.
     public var tracksGrowth: Bool
+    /// Whether the user has named the cluster's size, even if that is 1.
+    var hasChosenSize: Bool
+    /// Whether nodes with the weight 0 are left out of the count.
+    package private(set) var countsOnlyHosts = false
+
+    /// The default of a hub that copies states to other nodes.
+    package static var ofHosts: MajorityQuorum {
+        var strategy = MajorityQuorum()
+        strategy.countsOnlyHosts = true
+        return strategy
+    }
 
     /// Creates the strategy; by default, the cluster size starts at 1 and grows as members join.
     public init(initialSize: Int = 1, tracksGrowth: Bool = true) {
         self.initialSize = initialSize
         self.tracksGrowth = tracksGrowth
+        hasChosenSize = initialSize > 1
     }
 
     /// Returns whether this side has more than half of the cluster size, capped unless `tracksGrowth` is set.
@@ -82,8 +94,8 @@ public struct SharedStoreQuorum: PartitionStrategy, Hashable {
 // MARK: - Short names
 
 extension PartitionStrategy where Self == Divergence {
-    /// The default: every side of a split keeps running and starts the children of the other sides. Processes stay
-    /// available, but some run twice until the split heals.
+    /// Every side of a split keeps running and starts the children of the other sides. Processes stay available, but
+    /// some run twice until the split heals. With replicas or directories, one side's changes are then set aside.
     public static var divergence: Divergence { Divergence() }
 }
 
@@ -104,7 +116,7 @@ extension PartitionStrategy where Self == DynamicQuorum {
     /// - Parameters:
     ///   - percent: the percentage of members that must remain. With 50, both halves of an even split keep running.
     ///   - threshold: how long a missing member counts toward the cluster size.
-    public static func dynamicQuorum(percent: Int = 50, threshold: Duration = .seconds(30)) -> DynamicQuorum {
+    public static func dynamicQuorum(percent: Int = 51, threshold: Duration = .seconds(30)) -> DynamicQuorum {
         DynamicQuorum(percent: percent, threshold: threshold)
     }
 }
@@ -120,7 +132,9 @@ extension PartitionStrategy where Self == MajorityQuorum {
     ///   - initialSize: the expected number of nodes. More than half must connect before any child starts.
     ///   - tracksGrowth: whether the cluster size grows beyond `initialSize` as members join.
     public static func majority(initialSize: Int, tracksGrowth: Bool = true) -> MajorityQuorum {
-        MajorityQuorum(initialSize: initialSize, tracksGrowth: tracksGrowth)
+        var strategy = MajorityQuorum(initialSize: initialSize, tracksGrowth: tracksGrowth)
+        strategy.hasChosenSize = true
+        return strategy
     }
 }
 

@@ -16,6 +16,8 @@ package struct Candidates: Sendable {
     package var selfFenced: Set<NodeName> = []
     /// Whether the self-fenced members are excluded from the candidates. They are only if other members remain.
     package private(set) var leavesOutSelfFenced = false
+    /// The members that lack each kind for a while; see ``FailingKinds``. Takes effect with the next view.
+    package var failing: [ProcessKind: Set<NodeName>] = [:]
     /// All candidates, regardless of the kinds that they can run.
     private var base: Choice
     /// The kinds that some members cannot run.
@@ -68,6 +70,8 @@ package struct Candidates: Sendable {
         var lacking: Set<Incarnation>
         /// The remaining candidates, computed lazily.
         var choice: Choice?
+        /// Those of `choice` on which the kind does not fail, if there are any.
+        var working: Choice?
     }
 
     package init(_ strategy: any DistributionStrategy, node: NodeName) {
@@ -106,9 +110,12 @@ package struct Candidates: Sendable {
         let living = Set(incarnations.values)
         narrowed = narrowed.mapValues { RestrictedKind(lacking: $0.lacking.intersection(living)) }
             .filter { !$0.value.lacking.isEmpty }
+        for kind in failing.keys where narrowed[kind] == nil { narrowed[kind] = RestrictedKind(lacking: []) }
+        plainKind = nil
         flapping = excludedForFlapping.map(PlacementView.Candidate.init)
         let candidates = members.map(PlacementView.Candidate.init)
         base = Choice(PlacementView(version: view.version, node: view.node, members: candidates))
+        base.view.failing = failing
     }
 
     /// Records that a member's incarnation cannot run a kind, which excludes it for children of that kind.
@@ -127,6 +134,11 @@ package struct Candidates: Sendable {
         return narrowed[kind]?.lacking.contains(incarnations) ?? false
     }
 
+    /// Whether a member lacks a kind, for good or because the kind fails on it.
+    package func avoids(_ kind: ProcessKind, _ node: NodeName) -> Bool {
+        lacks(kind, node) || failing[kind]?.contains(node) == true
+    }
+
     package func lackedKinds(of incarnation: Incarnation) -> [ProcessKind] {
         narrowed.filter { $0.value.lacking.contains(incarnation) }.map(\.key).sorted()
     }
@@ -143,7 +155,14 @@ package struct Candidates: Sendable {
         view.members.removeAll { member in incarnations[member.name].map(known.lacking.contains) ?? false }
         let narrow = Choice(view)
         narrowed[kind]?.choice = narrow
+        narrowed[kind]?.working = view.working(for: kind).map(Choice.init)
         return narrow
+    }
+
+    /// The candidates among which the hash chooses, once `narrowChoice` has given `narrow`.
+    private func working(for kind: ProcessKind?, among narrow: Choice?) -> Choice {
+        guard let narrow, let kind else { return base }
+        return narrowed[kind]?.working ?? narrow
     }
 }
 
@@ -165,8 +184,9 @@ extension Candidates {
     package mutating func owner(of id: ChildID, hash: UInt64, kind: ProcessKind?, on nodes: [NodeName]) -> NodeName? {
         let narrow = narrowChoice(for: kind)
         if nodes.isEmpty, narrow == nil, method == .hashed { return owner(ofHash: hash) }
-        let choice = narrow ?? base
-        if let host = nodes.first(where: choice.contains) { return host }
+        let choice = working(for: kind, among: narrow)
+        // A node that was named keeps a child that fails on it, unless it was only chosen for its load.
+        if let host = nodes.first(where: (loadMeasurement == nil ? narrow ?? base : choice).contains) { return host }
         switch method {
         case .hashed: return choice.owner(ofHash: hash)
         case .guided: return nodes.isEmpty || nodes.contains(.anywhere) ? choice.owner(ofHash: hash) : nil
@@ -181,8 +201,9 @@ extension Candidates {
     package mutating func ranking(
         hash: UInt64, kind: ProcessKind?, on nodes: [NodeName], count: Int = Limits.moveTargets + 1
     ) -> [NodeName] {
-        let choice = narrowChoice(for: kind) ?? base
-        let named = method == .hashed ? [] : nodes.filter(choice.contains)
+        let narrow = narrowChoice(for: kind)
+        let choice = working(for: kind, among: narrow)
+        let named = method == .hashed ? [] : nodes.filter((narrow ?? base).contains)
         if method == .guided, !nodes.isEmpty, !nodes.contains(.anywhere) { return named }
         return named + choice.ranking(ofHash: hash, copies: count).filter { !named.contains($0) }
     }

@@ -91,8 +91,17 @@ extension PlacementQuestion {
         return .owners(all { RendezvousHashing().owners(of: [$0], copies: 1, in: view).first ?? [] })
     }
 
+    /// Asks again about each kind that fails on some members, without those. If the strategy then names no node, its
+    /// first answer stands.
     private func owners(of strategy: any DistributionStrategy) -> [[NodeName]] {
-        strategy.owners(of: children.map(\.id), copies: 1, in: view)
+        var rows = strategy.owners(of: children.map(\.id), copies: 1, in: view)
+        for kind in view.failing.keys.sorted() where rows.count == children.count {
+            let indices = children.indices.filter { children[$0].kind == kind }
+            guard !indices.isEmpty, let working = view.working(for: kind) else { continue }
+            let others = strategy.owners(of: indices.map { children[$0].id }, copies: 1, in: working)
+            for (index, row) in zip(indices, others) where !row.isEmpty { rows[index] = row }
+        }
+        return rows
     }
 
     /// Falls back to `owners`. For lost children it only clears the recorded nodes, and `owners` is called later.

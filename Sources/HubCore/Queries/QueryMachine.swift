@@ -78,8 +78,16 @@ package struct QueryMachine<Payload: Sendable>: Sendable {
         guard accepts(values) else { return }
         if let summed = terms.summed { sum.add(values[summed]) }
         if let grouped = terms.grouped { add(1, toGroup: values[grouped].wholeBytes) }
-        let value = terms.sort.map { values[$0].wholeBytes } ?? []
-        found(at: value + [FieldSet.space] + child.rawValue.utf8, payload)
+        found(at: place(of: child, values), payload)
+    }
+
+    package func place(of child: ChildID, _ values: [FieldValue]) -> [UInt8] {
+        (terms.sort.map { values[$0].wholeBytes } ?? []) + [FieldSet.space] + child.rawValue.utf8
+    }
+
+    /// Puts the items with these places into the query's order.
+    package func sorted<Item>(_ items: [Item], at places: [[UInt8]]) -> [Item] {
+        zip(items, places).sorted { precedes($0.1, $1.1) }.map(\.0)
     }
 
     /// Adds a match, unless it belongs to an earlier page.

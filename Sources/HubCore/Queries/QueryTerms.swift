@@ -83,6 +83,8 @@ package struct QueryTerms: Sendable {
     package var isDescending = false
     /// The size of a page; `nil` for a count.
     package var limit: Int? = Limits.queryPage.standard
+    /// Set if the query must return all matches, or fail beyond this bound. `limit` is then that of one attempt.
+    package var bound: (count: Int, bytes: Int)?
     /// The field whose values a count also adds.
     package var summed: Int?
     /// The field for each of whose values a count is made.
@@ -102,7 +104,7 @@ package struct QueryTerms: Sendable {
             let values = condition.parts.flatMap(\.value.wholeBytes)
             return "\(condition.field) \(condition.comparison.rawValue) \(String(decoding: values, as: UTF8.self))"
         }
-        return "\(all.sorted().joined(separator: " ")) \(sort ?? -1) \(isDescending) \(limit ?? 0)"
+        return "\(all.sorted().joined(separator: " ")) \(sort ?? -1) \(isDescending) \(bound == nil ? limit ?? 0 : -1)"
     }
 
     func check(against fields: FieldSet) throws(HubError) {
@@ -110,7 +112,7 @@ package struct QueryTerms: Sendable {
             if isValid { return }
             throw HubError(.invalidConfiguration, "a query of \(fields.kind): \(rule())", outcome: .notExecuted)
         }
-        let most = Limits.queryPage.most
+        let most = bound?.count ?? Limits.queryPage.most
         try check((1...most).contains(limit ?? 1), "the limit must be from 1 to \(most), not \(limit ?? 0)")
         try check(conditions.count <= Limits.queryConditions, "it has more than \(Limits.queryConditions) conditions")
         for field in conditions.filter(\.comparison.isOrder).map(\.field) + [sort].compactMap(\.self) {

@@ -14,9 +14,14 @@
 // A *vacancy* is a child whose host has removed its instance without a known stop. Its takeover waits for an exchange.
 
 extension Registry {
+    /// Counts on from this hub's birth. A reply to an earlier boot of the node may still arrive, and must match no
+    /// exchange of this one.
+    mutating func nextRoundNumber() -> UInt64 { hubBoot.birth.time &+ nextNumber() }
+
     mutating func beginRound(_ peerIndex: Int, at now: Instant, into actions: inout [RegistryAction]) {
         let round = ExchangeRound(
-            number: nextNumber(), position: log.last, horizon: horizon, retryAt: now.advanced(by: settings.resend * 2))
+            number: nextRoundNumber(), position: log.last, horizon: horizon,
+            retryAt: now.advanced(by: settings.resend * 2))
         peers[peerIndex].round = round
         peers[peerIndex].roundDue = nextRound(peerIndex, at: now)
         actions.append(.send(message(.compare(summary(round.number))), to: peers[peerIndex].name))

@@ -74,7 +74,7 @@ extension Registry {
     }
 
     /// Why the child was stopped; `nil` unless it has a tombstone.
-    func stopReason(of slot: Slot) -> StopReason? {
+    package func stopReason(of slot: Slot) -> StopReason? {
         desired(of: slot) == .stopped ? StopReason(operationID: operationID(of: slot), scope: scope(of: slot)) : nil
     }
 

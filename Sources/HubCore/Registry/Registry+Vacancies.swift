@@ -45,7 +45,7 @@ extension Registry {
         if vacancies.count >= Limits.vacancies { forgetVacancy() }
         desiredEntries[slot.index].isVacated = true
         vacancies.append(
-            Vacancy(child: reference(to: slot), host: host, isGiven: isGiven, after: nextNumber(), since: now))
+            Vacancy(child: reference(to: slot), host: host, isGiven: isGiven, after: nextRoundNumber(), since: now))
     }
 
     /// Schedules an exchange with the child's last host, if the child has an unresolved vacancy.

@@ -22,9 +22,12 @@ package struct ReleaseManifest: Equatable, Codable, Sendable {
     private let kinds: [String: Kind]
     /// `nil` in ProcessHub 1.5.
     fileprivate let readsDifferences: Bool?
+    /// `nil` up to ProcessHub 1.6.
+    fileprivate let compactsSleepers: Bool?
 
     package init(_ name: String?, kinds: [String: Kind], readsDifferences: Bool? = true) {
         self.readsDifferences = readsDifferences
+        compactsSleepers = readsDifferences
         self.name = name
         self.kinds = kinds
     }
@@ -74,6 +77,9 @@ package struct MemberReleases: Sendable {
 
     /// Whether a member runs ProcessHub 1.4 or earlier. Those releases do not say which they are.
     package var hasEarlierLibrary: Bool { manifests.values.contains(.unknown) }
+
+    /// Whether a member lets processes fall asleep with removed data in their stored states.
+    package var leavesRemovedData: Bool { manifests.values.contains { $0.compactsSleepers == nil } }
 
     package func allLack(_ method: MethodName, of kind: ProcessKind) -> Bool {
         !members.isEmpty && isComplete && !hasEarlierLibrary && !manifests.values.contains { $0.has(method, of: kind) }

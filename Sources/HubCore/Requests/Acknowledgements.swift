@@ -51,7 +51,7 @@ extension Acknowledgements {
         }
     }
 
-    /// Completes a start once an instance runs, or fails it if the child was stopped.
+    /// Completes a start once an instance runs or the child has given up, or fails it if the child was stopped.
     private mutating func settleStart(
         _ slot: Slot, _ stamp: Stamp, _ position: UInt64, _ place: ItemPlace, _ hosted: borrowing HostedChildren,
         _ hub: inout HubContext
@@ -62,7 +62,9 @@ extension Acknowledgements {
             if !hub.registry.isRegistered(slot) { return say(.outdated(hub.registry.stamp(of: slot)), place, &hub) }
             return say(.decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
         }
-        guard let route = hub.activation(of: slot), !isToRestart(slot, after: route, hosted, &hub) else { return }
+        let running = hub.activation(of: slot)
+        if let running, isToRestart(slot, after: running, hosted, &hub) { return }
+        guard let route = running ?? hub.gaveUp(slot) else { return }
         hub.decided.unwatch(slot, place)
         if !hub.registry.isRegistered(slot) {
             return say(.decided(.started(route, holders: 0), stamp: .zero), place, &hub)

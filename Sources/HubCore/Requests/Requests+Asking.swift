@@ -187,6 +187,12 @@ extension Requests {
         _ work: AskedOperation.Work, _ index: Int, on nodes: [NodeName], isRecorded: Bool, _ hub: inout HubContext
     ) -> NodeName? {
         let id = work.id(at: index)
+        // A child that has given up may not be on its owner, and an owner that runs 1.6 would not pass the restart on.
+        if case .change(let item) = work, item.isRestart, let slot = hub.registry.slot(of: id),
+            let host = hub.gaveUp(slot)
+        {
+            return host.node
+        }
         // Fast path: the owner depends only on the hash.
         if hub.candidates.isPlain, hub.registry.counts.placed == 0 {
             return hub.candidates.owner(ofHash: SlotTable.hash(id.rawValue))

@@ -20,10 +20,10 @@ package struct SchemaFault: Error, Equatable, CustomStringConvertible {
 
 extension ReleaseSchema {
     private static let title = "ProcessHub schema"
-    /// Version 2 has added the hub's settings.
-    private static let versions = 1...2
+    /// Version 2 has added the hub's settings, and version 3 the initial values of entities.
+    private static let versions = 1...3
 
-    private var version: Int { settings == nil ? 1 : 2 }
+    private var version: Int { settings == nil ? 1 : declarations.contains { $0[.initial] != nil } ? 3 : 2 }
 
     package var text: String {
         let blocks = (declarations + types.values.sorted { $0.key < $1.key }).map { declaration in
@@ -60,24 +60,15 @@ extension ReleaseSchema {
         let all = blocks.map { SchemaDeclaration($0.head.sort, $0.head.name, $0.entries) }
         self.init(all)
         try check(all)
-        guard named == version else { throw SchemaFault("its settings do not fit its version \(named)") }
+        guard named == version else { throw SchemaFault("its contents do not fit its version \(named)") }
     }
 
-    private static func decode(_ bytes: [UInt8]) throws(SchemaFault) -> Substring {
+    private static func decode(_ bytes: [UInt8]) throws(SchemaFault) -> String {
         guard bytes.count <= Limits.schemaFile.bytes else {
             throw SchemaFault("it has more than \(Limits.schemaFile.bytes) bytes")
         }
-        // The first character is ASCII, so one of its bytes is zero in UTF-16.
-        let isBigEndian = bytes.starts(with: [0xFE, 0xFF]) || bytes.first == 0
-        let text: String?
-        if isBigEndian || bytes.starts(with: [0xFF, 0xFE]) || bytes.dropFirst().first == 0 {
-            let units = stride(from: 1, to: bytes.count, by: 2).map { UInt16(bytes[$0]) << 8 | UInt16(bytes[$0 - 1]) }
-            text = String(validating: isBigEndian ? units.map(\.byteSwapped) : units, as: UTF16.self)
-        } else {
-            text = String(validating: bytes, as: UTF8.self)
-        }
-        guard let text else { throw SchemaFault("it is not text in UTF-8 or UTF-16") }
-        return text.drop { $0 == "\u{FEFF}" }
+        guard let text = TextDecoder.text(of: bytes) else { throw SchemaFault("it is not text in UTF-8 or UTF-16") }
+        return text
     }
 
     private static func version(in line: Substring?) throws(SchemaFault) -> Int {
@@ -120,7 +111,7 @@ extension SchemaDeclaration.Sort {
         switch self {
         case .entity:
             Self.process.entries + [
-                .dropped, .renamed, .secret, .history, .expiry, .keepsUnknownProperties, .movesForMethods,
+                .initial, .dropped, .renamed, .secret, .history, .expiry, .keepsUnknownProperties, .movesForMethods,
             ]
         case .process: [.arguments, .state, .stateVersion, .change, .changeVersion, .event, .error, .method]
         case .activity: [.input, .output, .error]
@@ -152,7 +143,7 @@ extension SchemaEntry {
         case .case: shapes.count <= 1
         case .dropped, .secret, .string, .number: shapes.isEmpty
         case .keepsUnknownProperties, .movesForMethods: value == "false"
-        case .renamed, .times, .stored, .setting: value != nil
+        case .initial, .renamed, .times, .stored, .setting: value != nil
         case .stateVersion, .changeVersion, .history, .expiry: value.flatMap { Int64($0) } != nil
         default: shapes.count == 1
         }

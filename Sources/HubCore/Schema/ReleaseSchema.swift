@@ -124,7 +124,10 @@ package struct SchemaDeclaration: Equatable, Sendable {
 package struct SchemaEntry: Equatable, Sendable {
     /// The raw values are the words of the schema's text.
     package enum Sort: String, CaseIterable, Sendable {
-        case arguments, state, stateVersion, change, changeVersion, dropped, renamed, secret, history, expiry
+        case arguments, state, stateVersion, change, changeVersion
+        /// The value that a fresh entity has at a path; ``SchemaEntry/varying`` if it differs each time.
+        case initial
+        case dropped, renamed, secret, history, expiry
         /// An entity has these only with the value `false`.
         case keepsUnknownProperties, movesForMethods
         case times, input, output, value, event, refusal, error, method
@@ -139,6 +142,8 @@ package struct SchemaEntry: Equatable, Sendable {
         /// A setting of the hub, under its name in `HubConfiguration`.
         case setting
     }
+
+    package static let varying = "varies"
 
     package let sort: Sort
     package let name: String

@@ -28,8 +28,8 @@ package enum ReleaseVerdict: Comparable, Sendable, CustomStringConvertible {
 /// Who writes and reads a value.
 enum ValueUse {
     case entityState
-    /// The state of a process that is no entity, or a journal's change. A reader saves it again, so what it skips is
-    /// lost.
+    /// The state of a process that is no entity, or a journal's change. A reader refuses it if it would lose a
+    /// property.
     case state
     /// An event, an activity or the arguments of a process. They are stored, and no reader writes them again.
     case message
@@ -105,15 +105,10 @@ extension TypeDifference {
         if isPassed {
             sentences.append("Its type is also passed in calls, so the release without it can erase stored values.")
         }
-        if position.isReplaceable {
-            sentences.append(
-                "If the release without it replaces this value, the new one inherits the property. Give the value an "
-                    + "id in an earlier release, or store beside the property what it belongs to.")
-        }
-        if position.ambiguity != .none, forward == .keepsIfMatched || backward == .keepsIfMatched {
+        if forward == .keepsIfMatched || backward == .keepsIfMatched {
             let deed =
-                position.ambiguity == .lacksID
-                ? "changes or moves such an element, which has no id" : "seems to move, swap or rename such a value"
+                position.isReplaceable || position.ambiguity == .lacksID
+                ? "changes or moves such a value, which has no id" : "seems to move, swap or rename such a value"
             sentences.append("The release without it fails a call that \(deed).")
         }
         let wait =
@@ -135,6 +130,7 @@ extension TypeDifference {
         case .addedProperty:
             let fate = backward == .fails ? "refuses a state that has it" : "loses its value"
             return "The old release \(fate). Deploy it as an optional that stays nil, and set it in the next release."
+        case .removedProperty where use == .state: return "Stored values have it. Keep it, or raise the version."
         case .removedProperty where forward == .fails:
             return "Stored states have it. Keep it, or list \"\(path)\" in formerProperties."
         case .removedProperty where backward == .fails:
@@ -175,6 +171,9 @@ package enum DeclarationChange: Hashable, Sendable {
     case changedTransactions, changedHubID, changedSetting
     /// One schema is from before settings were recorded.
     case unrecordedSettings
+    case changedInitialValue
+    /// One schema is from before initial values were recorded, or its initializer has failed.
+    case unrecordedInitialState
 
     init(setting name: String) {
         self = ["allowsTransactions": .changedTransactions, "id": .changedHubID][name] ?? .changedSetting
@@ -190,6 +189,7 @@ package enum DeclarationChange: Hashable, Sendable {
             "After a rollback, its timers and its own sends wait for a release that has it. Sends to it are given up."
         case .unrecordedSettings:
             "Compare allowsTransactions, authority, distribution, partition and store yourself, this one time."
+        case .unrecordedInitialState: "Check yourself that its initial values are the same."
         default: ""
         }
     }
@@ -197,7 +197,7 @@ package enum DeclarationChange: Hashable, Sendable {
     var verdict: (verdict: ReleaseVerdict, step: String) {
         switch self {
         case .added(.entity), .added(.process), .added(.job), .removed(.job), .changedTimes, .lengthenedTime,
-            .extendedEntity, .unrecordedSettings, .removedEntry(.keepsUnknownProperties),
+            .extendedEntity, .unrecordedSettings, .unrecordedInitialState, .removedEntry(.keepsUnknownProperties),
             .addedEntry(.error), .addedEntry(.dropped), .addedEntry(.renamed):
             (.safe, "")
         case .removed(.entity), .removed(.process):
@@ -231,6 +231,12 @@ package enum DeclarationChange: Hashable, Sendable {
             )
         case .loweredVersion, .reliesOnMigration:
             (.unknown, "Only migrate can read the stored values. Run check-release on the store to try it.")
+        case .changedInitialValue:
+            (
+                .unknown,
+                "Entities that have answered with the old value may never have been stored, and would get the new one. "
+                    + "Keep the old value, and assign the new one in the method that sets an entity up."
+            )
         case .shortenedHistory:
             (.cannotBeRolledBack, "Older entries are deleted once the last old node has left. Dump the database first.")
         case .shortenedExpiry:

@@ -74,6 +74,9 @@ package struct SchemaComparison: Sendable, CustomStringConvertible {
     /// Compares the entries of a declaration, such as an entity or an activity, that both releases have.
     private mutating func compare(_ before: SchemaDeclaration, _ after: SchemaDeclaration) {
         let pairs = SchemaKey.pairs(before.entries, after.entries, by: \.key)
+        if (before[.initial] == nil) != (after[.initial] == nil) {
+            note(.unrecordedInitialState, of: "\(after.title), initial state", "only one schema has it")
+        }
         let keepsMethods = !pairs.contains { $0.old?.sort == .method && $0.new == nil }
         for pair in pairs {
             guard let entry = pair.new ?? pair.old else { continue }
@@ -81,13 +84,17 @@ package struct SchemaComparison: Sendable, CustomStringConvertible {
             switch (entry.sort, pair.old, pair.new) {
             case (.stateVersion, _, _), (.changeVersion, _, _), (.history, _, _), (.expiry, _, _), (.times, _, _):
                 compareSettings(entry.sort, pair.old?.value, pair.new?.value, of: subject)
-            case (.movesForMethods, _, _): break
+            case (.movesForMethods, _, _), (.initial, _, _): break
             case (.setting, let one, let other):
                 // Only `id` is ever missing: a test does not know it.
-                guard let before = one?.value, let after = other?.value, before != after else { break }
+                guard let old = one?.value, let new = other?.value, old != new else { break }
+                // With directories, the default is a majority. It was `.divergence` in 1.6, and the two can be mixed.
+                let hasDirectories = after.entries.contains { $0.name == "store" && $0.value == "local" }
+                let namesDefault = [["default", "MajorityQuorum"], ["default", "Divergence"]].contains(Set([old, new]))
+                if hasDirectories, namesDefault { break }
                 note(
-                    DeclarationChange(setting: entry.name), of: "setting \(entry.name)",
-                    "changes from \(before) to \(after)")
+                    DeclarationChange(setting: entry.name), of: "setting \(entry.name)", "changes from \(old) to \(new)"
+                )
             case (.secret, _, _) where before[.history] == nil && after[.history] == nil: break
             case (.method, let one?, let other?): compareMethods(one, other, of: subject)
             case (.renamed, let one?, let other?) where one != other:
@@ -155,11 +162,12 @@ package struct SchemaComparison: Sendable, CustomStringConvertible {
         func reader(_ schema: ReleaseSchema, _ owner: SchemaDeclaration, _ passed: Set<TypeShape>) -> SchemaReader {
             use == .entityState
                 ? SchemaReader(schema: schema, entity: owner, passedTypes: passed)
-                : SchemaReader(schema: schema, appliesDefaults: use != .toApps)
+                : SchemaReader(schema: schema, appliesDefaults: use != .toApps, readsWhole: use == .state)
         }
         let found = TypeComparison.differences(
             from: (one, reader(old, before.owner, passedTypes.old)),
             to: (other, reader(new, after.owner, passedTypes.new)))
+        if use == .entityState { compareInitialValues(before.owner, after.owner, besides: found) }
         let version: SchemaEntry.Sort? = [.state: .stateVersion, .change: .changeVersion][after.entry.sort]
         guard let version, before.owner[version] != after.owner[version] else {
             return note(found, in: use, of: subject)
@@ -168,6 +176,31 @@ package struct SchemaComparison: Sendable, CustomStringConvertible {
         // works.
         if found.contains(where: { $0.verdict(in: use) >= .unknown }) {
             note(.reliesOnMigration, of: subject, "has another type")
+        }
+    }
+
+    /// Compares the constant initial values of the properties that both releases have, unless `found` already has an
+    /// unsafe change of their type.
+    private mutating func compareInitialValues(
+        _ before: SchemaDeclaration, _ after: SchemaDeclaration, besides found: [TypeDifference]
+    ) {
+        let retyped = found.filter {
+            guard case .changedType = $0.change else { return [.madeOptional, .madeRequired].contains($0.change) }
+            return $0.verdict(in: .entityState) != .safe
+        }
+        for old in before.entries where old.sort == .initial && old.value != SchemaEntry.varying {
+            var path: [String] = []
+            for step in old.name.split(separator: ".").map(String.init) {
+                let name = (path + [step]).joined(separator: ".")
+                path.append(after.entries.first { $0.sort == .renamed && $0.name == name }?.value ?? step)
+            }
+            let name = path.joined(separator: ".")
+            guard let new = after.entries.first(where: { $0.sort == .initial && $0.name == name }),
+                new.value != old.value, !retyped.contains(where: { path.starts(with: $0.position.path) })
+            else { continue }
+            note(
+                .changedInitialValue, of: "\(after.title), initial \(name.isEmpty ? "state" : "value of \(name)")",
+                "changes from \(old.value ?? "") to \(new.value ?? "")")
         }
     }
 

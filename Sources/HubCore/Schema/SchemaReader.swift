@@ -15,8 +15,7 @@ struct SchemaReader {
         case replacesNil
         /// A property that the type lacks is saved again.
         case keeps
-        /// The same, but a call can leave unclear which value the property belongs to. Then the call fails, or a value
-        /// that replaces another gets the property.
+        /// The same, but a call can leave unclear which value the property belongs to. Then the call fails.
         case keepsIfMatched
         /// The value is read, but a part of it is left out.
         case drops
@@ -66,6 +65,8 @@ struct SchemaReader {
     var entity: SchemaDeclaration?
     /// Apps know nothing of `Growing`.
     var appliesDefaults = true
+    /// Whether a value with an unknown property is refused, as another process's state and a journal's change are.
+    var readsWhole = false
     /// See ``ReleaseSchema/passedTypes``. It matters only for an entity's state.
     var passedTypes: Set<TypeShape> = []
 
@@ -86,20 +87,23 @@ struct SchemaReader {
 
     /// Predicts the reading of a value with a property that the reader's type lacks.
     func readingUnknown(_ name: String, at position: Position) -> Reading {
-        if entity == nil { return .drops }
+        if entity == nil { return readsWhole ? .fails : .drops }
         // The new name is a property that the writer has too, so the rename applies only where that property is `nil`.
         if let former = former(name, at: position) { return former.sort == .dropped ? .drops : .unknown }
         // This entry exists only if the entity has turned the option off.
         if entity?[.keepsUnknownProperties] != nil { return .fails }
-        if position.path.isEmpty { return position.isReplaceable ? .keepsIfMatched : .keeps }
+        if position.path.isEmpty, !position.isReplaceable { return .keeps }
         if entity?[.change] != nil { return .fails }
         return position.ambiguity == .none && !position.isReplaceable ? .keeps : .keepsIfMatched
     }
 
     /// Revises the readings that keep an unknown property, because other differences in the state can rule that out.
-    func settle(_ readings: [(reading: Reading, position: Position)]) -> [Reading] {
+    ///
+    /// - Parameter added: the properties that are new in the reader's release. Even an optional one may be a rename.
+    func settle(_ readings: [(reading: Reading, position: Position)], added: [Position]) -> [Reading] {
         func scope(_ position: Position) -> [String] { position.isInCollection ? position.path.dropLast() : [] }
         let filled = Set(readings.filter { [.fills, .replacesNil].contains($0.reading) }.map { scope($0.position) })
+            .union(added.map(scope))
         return readings.map { reading, position in
             guard reading == .keeps || reading == .keepsIfMatched else { return reading }
             // An unknown property beside a missing one may be a rename.

@@ -72,8 +72,9 @@ struct TypeComparison {
             }
         }
         var found = comparison.found
-        for (direction, reader) in [(\TypeDifference.forward, new.1), (\.backward, old.1)] {
-            let settled = reader.settle(found.map { ($0[keyPath: direction], $0.position) })
+        let added = found.filter { $0.change == .addedProperty }.map(\.position)
+        for (direction, reader, added) in [(\TypeDifference.forward, new.1, added), (\.backward, old.1, [])] {
+            let settled = reader.settle(found.map { ($0[keyPath: direction], $0.position) }, added: added)
             for index in found.indices { found[index][keyPath: direction] = settled[index] }
         }
         return found

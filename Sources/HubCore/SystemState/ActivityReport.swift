@@ -86,6 +86,8 @@ package struct ActivityReport: Hashable, Codable, Sendable {
     package struct Checkpoint: Hashable, Codable, Sendable {
         package var attempt: Stamp
         package let bytes: [UInt8]
+        /// Whether it differs from the one that its attempt began with. Releases up to 1.6 leave this out.
+        package var isProgress: Bool?
     }
 
     /// The pseudo-method that carries a report to a process of any kind. Without arguments, a call only wakes the
@@ -99,12 +101,6 @@ package struct ActivityReport: Hashable, Codable, Sendable {
     package fileprivate(set) var isInterrupted: Bool?
     /// Releases up to 1.5 ignore it.
     package var checkpoint: Checkpoint?
-
-    /// The report to send on a retry. A postponement whose time has come becomes a plain failure.
-    package func repeated(at wall: WallTime) -> ActivityReport {
-        guard case .postponed(let why, let time) = end, time <= wall else { return self }
-        return ActivityReport(key: key, attempt: attempt, end: .failed(why), checkpoint: checkpoint)
-    }
 }
 
 /// Decides where a node sends an ``ActivityReport`` next, and when. It goes to the process, or to the process's *outbox

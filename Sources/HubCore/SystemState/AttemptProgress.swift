@@ -51,7 +51,8 @@ package struct AttemptProgress: Sendable {
     /// - Returns: whether to call ``beginSave()`` after ``Limits/checkpointPause``.
     package mutating func made(checkpoint bytes: [UInt8], at now: Instant) -> Bool {
         guard gaveOutput(at: now), bytes != latest?.bytes else { return false }
-        latest = ActivityReport.Checkpoint(attempt: attempt.stamp, bytes: bytes)
+        latest = ActivityReport.Checkpoint(
+            attempt: attempt.stamp, bytes: bytes, isProgress: bytes != attempt.send.call.checkpoint)
         isUnsaved = true
         return !exchange(&isSaving, with: true)
     }

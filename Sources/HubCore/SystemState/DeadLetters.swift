@@ -35,11 +35,15 @@ package struct DeadLetters: Codable, Sendable {
 
     package init() {}
 
-    /// Applies a change, and drops the oldest letters beyond the limits.
-    ///
-    /// - Returns: how many letters were dropped.
-    @discardableResult
-    package mutating func apply(_ change: Change) -> Int {
+    /// Whether these letters fit. None is ever dropped to make room.
+    package func hasRoom(for new: [Letter]) -> Bool {
+        let unknown = Set(new.map(\.id)).subtracting(letters.lazy.map(\.id))
+        let all = letters + new.filter { unknown.contains($0.id) }
+        return unknown.isEmpty || letters.isEmpty
+            || (all.count <= Limits.deadLetters && all.reduce(0) { $0 + $1.send.count } <= Limits.deadLetterBytes)
+    }
+
+    package mutating func apply(_ change: Change) {
         switch change {
         case .removed(let id): letters.removeAll { $0.id == id }
         case .added(let new):
@@ -50,13 +54,6 @@ package struct DeadLetters: Codable, Sendable {
                 letters.append(letter)
             }
         }
-        var dropped = 0
-        var bytes = letters.reduce(0) { $0 + $1.send.count }
-        while letters.count - dropped > Limits.deadLetters || bytes > Limits.deadLetterBytes {
-            (dropped, bytes) = (dropped + 1, bytes - letters[dropped].send.count)
-        }
-        letters.removeFirst(dropped)
-        return dropped
     }
 
     /// Replaces the sends for which `erased` returns bytes. No ``Change`` does this, because earlier releases could not

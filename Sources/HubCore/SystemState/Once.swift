@@ -58,13 +58,14 @@ package struct KeyTerms: Hashable, Sendable {
     func sharesKeys(with other: KeyTerms) -> Bool { owner == other.owner || owner == 0 || other.owner == 0 }
 }
 
-/// How long a process remembers idempotency keys. Whichever limit is reached first applies.
+/// How long a process remembers idempotency keys. Within its time, no key runs twice.
 public struct KeyRetention: Hashable, Sendable {
     /// A day by default.
     public var time: Duration
     /// How many keys of one process keep their answers; 1,000 by default, and from 1 to 100,000.
     public var count: Int
-    /// How many more are remembered without their answers; 10,000 by default, and at most 100,000.
+    /// How many more keys with a `born` time are remembered without their answers; 10,000 by default, and at most
+    /// 100,000. Older ones are refused. Keys without that time do not count, and stay for their whole ``time``.
     public var digests = 10_000
 
     /// Creates a retention.
@@ -95,6 +96,8 @@ package struct KeyDigest: Equatable, Sendable {
         self.terms = terms
     }
 
+    var isDated: Bool { terms.born > 0 }
+
     init(_ name: String, _ answer: SavedAnswer) {
         self.init(
             name: XXHash64.hash(name), fingerprint: UInt32(truncatingIfNeeded: answer.fingerprint),
@@ -110,14 +113,22 @@ package struct KeyDigests: Equatable, Sendable {
     /// The latest creation time among the keys that are forgotten altogether. An unknown key that is no newer may have
     /// been used, so it is refused.
     private(set) var horizon: WallTime = 0
+    /// How many are *undated*: their keys have no time of birth, so the horizon could not stand in for them.
+    private(set) var undatedCount = 0
 
     package var count: Int { order.count }
     var isEmpty: Bool { order.isEmpty && horizon == 0 }
     var all: [KeyDigest] { order.compactMap { byName[$0] } }
 
     mutating func apply(_ added: [KeyDigest], dropped: Int, horizon: WallTime) {
-        for _ in 0..<min(dropped, order.count) { byName[order.removeFirst()] = nil }
-        for digest in added where byName.updateValue(digest, forKey: digest.name) == nil { order.append(digest.name) }
+        for _ in 0..<min(dropped, order.count) where byName.removeValue(forKey: order.removeFirst())?.isDated == false {
+            undatedCount -= 1
+        }
+        for digest in added {
+            let old = byName.updateValue(digest, forKey: digest.name)
+            if old == nil { order.append(digest.name) }
+            undatedCount += (digest.isDated ? 0 : 1) - (old?.isDated == false ? 1 : 0)
+        }
         self.horizon = max(self.horizon, horizon)
     }
 }

@@ -14,9 +14,9 @@ internal import DequeModule
 //
 // While it runs, an attempt may report *checkpoints* (``AttemptProgress``). The last one is saved with the activity.
 //
-// Only an activity's own failure or a crash uses up an attempt. An attempt that has not begun is no longer counted. An
-// attempt that a shutdown cancels stays counted, because it may have had its effect, and the activity gets an extra
-// one.
+// An attempt that has not begun is no longer counted. All others stay counted, because they may have had their effect.
+// But an attempt is *excused*, and uses up no retry, if a shutdown cancels it, if it names the time of the next one, or
+// if it has changed the checkpoint. The last two hold only for an activity's first attempts, so that it still ends.
 //
 // A *commit* is a save that all replicas and stores have acknowledged; commits have rising *serial* numbers. A
 // *call-back* gives the result to the process's answer method. An *orphan* is an instance that has ended while its
@@ -27,17 +27,22 @@ package struct ActivityTerms: Equatable, Sendable {
     package var attempts: Int
     package var backOff: ClosedRange<Duration>
     package var deadline: Duration
+    /// The last attempt that progress or a postponement excuses.
+    package var lastExcused: Int
 
-    package init(attempts: Int, backOff: ClosedRange<Duration>, deadline: Duration) {
+    package init(
+        attempts: Int, backOff: ClosedRange<Duration>, deadline: Duration, lastExcused: Int = Limits.excusedAttempts
+    ) {
         self.attempts = attempts
         self.backOff = backOff
         self.deadline = deadline
+        self.lastExcused = lastExcused
     }
 
-    /// Returns whether another attempt may begin. Attempts that a shutdown interrupted do not count, unless only one
-    /// attempt is allowed: that means at most once.
+    /// Returns whether another attempt may begin. Excused attempts do not count, unless only one attempt is allowed:
+    /// that means at most once.
     func allowsAttempt(after failures: Failures) -> Bool {
-        failures.count - (attempts > 1 ? failures.interrupted : 0) < attempts
+        failures.count - (attempts > 1 ? failures.excused : 0) < attempts
     }
 }
 
@@ -232,6 +237,7 @@ extension Scheduler {
     private mutating func conclude(_ send: SavedSend) {
         var send = send
         send.failures.attempt = nil
+        send.failures.hasProgressed = false
         update(send)
         activities.stages[send.receiver] = nil
         activities.unseen.append(send.receiver)
@@ -240,10 +246,21 @@ extension Scheduler {
     /// Ends the current attempt as failed, and sets the time of the retry.
     private mutating func fail(_ send: SavedSend, _ why: String, at wall: WallTime) {
         var send = send
+        if send.failures.hasProgressed { excuse(&send) }
         // The claim has counted the attempt already, and `add` counts it again.
         send.failures.count = max(0, send.failures.count - 1)
         send.failures.add(why, backOff: settings.activities[send.call.method]?.backOff ?? .zero ... .zero, at: wall)
         conclude(send)
+    }
+
+    /// Lets the attempt in flight use up no retry, unless the activity has had too many. Its progress resets the pause.
+    private func excuse(_ send: inout SavedSend, isInterrupted: Bool = false) {
+        let last = settings.activities[send.call.method]?.lastExcused ?? Limits.excusedAttempts
+        guard isInterrupted || send.failures.count <= last else { return }
+        send.failures.excused += 1
+        if send.failures.hasProgressed {
+            send.failures.beforeProgress = max(0, send.failures.count - send.failures.excused)
+        }
     }
 
     /// Removes a finished activity.
@@ -337,7 +354,7 @@ extension Scheduler {
         wantsCommit = true
         guard !ending.isFrozen, var send = activity(report.key, in: hub) else { return false }
         if let checkpoint = report.checkpoint, checkpoint.attempt == send.failures.attempt {
-            save(checkpoint: checkpoint.bytes, of: &send)
+            save(checkpoint, of: &send)
         }
         switch report.end {
         case .value(let bytes):
@@ -351,7 +368,7 @@ extension Scheduler {
             if callBack(send, with: .thrown(bytes), at: wall) { end(send, at: wall) } else { conclude(send) }
         case .failed(let why) where report.isInterrupted == true:
             guard send.failures.attempt == report.attempt else { break }
-            send.failures.interrupted += 1
+            excuse(&send, isInterrupted: true)
             send.failures.last = why
             send.failures.retryAt = wall.later(by: Limits.interruptionPause)
             conclude(send)
@@ -360,6 +377,7 @@ extension Scheduler {
             // An attempt that was taken for lost can still lengthen the pause.
             let lengthens = send.failures.attempt == nil && send.abandoned == nil && time > send.failures.retryAt
             guard send.failures.attempt == report.attempt || lengthens else { break }
+            if !lengthens { excuse(&send) }
             send.failures.last = why
             send.failures.retryAt = time
             send.failures.isPostponed = true
@@ -375,12 +393,13 @@ extension Scheduler {
     }
 
     /// Replaces an activity's checkpoint, unless the outbox or a handoff to an outbox drainer has no room for it.
-    private mutating func save(checkpoint: [UInt8], of send: inout SavedSend) {
-        guard checkpoint != send.call.checkpoint else { return }
-        let growth = checkpoint.count - send.call.checkpoint.count
+    private mutating func save(_ checkpoint: ActivityReport.Checkpoint, of send: inout SavedSend) {
+        guard checkpoint.bytes != send.call.checkpoint else { return }
+        let growth = checkpoint.bytes.count - send.call.checkpoint.count
         let fits = state.sendBytes + growth <= Limits.outboxBytes && send.byteCount + growth <= Limits.argumentBytes
         guard growth <= 0 || fits else { return activities.losses.append(ActivityLoss(send: send, cause: .noRoom)) }
-        send.call.checkpoint = checkpoint
+        send.call.checkpoint = checkpoint.bytes
+        send.failures.hasProgressed = checkpoint.isProgress == true
         // Earlier releases could not read a new sort of change. The activity is alone in its lane, so no order changes.
         record(.sendRemoved(send.receiver))
         record(.send(send))

@@ -7,8 +7,9 @@ internal import DequeModule
 // sending instance.
 //
 // A send's *producer* is the instance that made it. A key is *born* when its client creates it. The *horizon* is the
-// latest birth among the keys that are forgotten altogether: an unknown key that is no newer is refused. After a stop,
-// the outbox drainer keeps all this.
+// latest birth among the keys that are forgotten altogether: an unknown key that is no newer is refused. A key that does
+// not say when it was born is *undated*, and is never forgotten before its time. After a stop, the outbox drainer keeps
+// all this.
 //
 // `record` applies a change and has it saved. `wantsCommit` asks for a save at the end of the turn.
 extension Scheduler {
@@ -23,6 +24,10 @@ extension Scheduler {
         case .key(_, _, let terms):
             let horizon = max(state.digests.horizon, wall.later(by: .zero - settings.keys.time))
             if terms.born > 0, terms.born <= horizon { return .expired }
+            if terms.born <= 0, state.digests.undatedCount >= Limits.keys {
+                forgetKeys(at: wall)
+                if state.digests.undatedCount >= Limits.keys { return .full }
+            }
         case .forget(let id):
             if state.received[id.producer]?.number ?? .max <= id.number { record(.senderForgotten(id.producer)) }
             return .answer(.whole(.empty))
@@ -97,18 +102,34 @@ extension Scheduler {
         var dropped = 0
         let known = state.digests.count
         let total = state.digests.count + added.count
-        // 2. Drop the oldest digests, old and new alike, while they have expired or exceed the count allowed.
+        var dated = known - state.digests.undatedCount + added.count(where: \.isDated)
+        // 2. Drop the oldest digests, old and new alike, while they have expired, or are dated and exceed their count.
         while dropped < total,
             let digest = dropped < known ? state.digests.byName[state.digests.order[dropped]] : added[dropped - known],
-            digest.expires <= wall || total - dropped > settings.keys.digests
+            digest.expires <= wall || (digest.isDated && dated > settings.keys.digests)
         {
-            if digest.expires > wall { warnings.forgottenKeys += 1 }
+            if digest.isDated { dated -= 1 }
             dropped = dropped + 1
             horizon = max(horizon, digest.terms.born)
         }
         added.removeFirst(max(0, dropped - known))
         guard !added.isEmpty || min(dropped, known) > 0 || horizon > state.digests.horizon else { return }
         record(.digests(added, dropped: min(dropped, known), horizon: horizon))
+    }
+
+    /// Drops the surplus of dated digests that lie behind an undated one. A change can drop only the oldest digests, so
+    /// this records all that stay, and therefore waits until a quarter can go.
+    mutating func thinDigests() {
+        var surplus = state.digests.count - state.digests.undatedCount - settings.keys.digests
+        guard state.digests.undatedCount > 0, surplus > state.digests.count / 4 else { return }
+        var horizon = state.digests.horizon
+        let kept = state.digests.all.filter { digest in
+            guard digest.isDated, surplus > 0 else { return true }
+            surplus -= 1
+            horizon = max(horizon, digest.terms.born)
+            return false
+        }
+        record(.digests(kept, dropped: state.digests.count, horizon: horizon))
     }
 
     /// Rounds a digest's two times up, if possible to those of the previous digest. The times are most of a stored

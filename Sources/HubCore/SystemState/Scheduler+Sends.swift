@@ -22,6 +22,8 @@ package enum Delivery: Equatable, Sendable {
     case refused([UInt8], String)
     /// The receiver's method threw.
     case threw(String)
+    /// The method of a receiver that is no entity threw. What it had changed stays, so it must not run again.
+    case failedHalfway(String)
     /// No such process exists.
     case unknown(String)
     /// The receiver could not be reached, or could not commit.
@@ -39,9 +41,19 @@ package enum Delivery: Equatable, Sendable {
             case (.undecodableArguments, .notExecuted), (.unsavableState, .notExecuted):
                 releasesDiffer ? .missed(why, .notExecuted) : .threw(why)
             case (.unsavableState, _), (.refused, .notExecuted): .threw(why)
+            case (.refused, .executed): .failedHalfway(why)
             case (.unknownProcess, .notExecuted), (.wrongKind, .notExecuted): .unknown(why)
             default: .missed(why, error.outcome)
             }
+    }
+}
+
+extension HubError {
+    /// The answer to a send that its sender takes as ``Delivery/failedHalfway(_:)``.
+    package init(failedHalfway call: String, _ error: String) {
+        self.init(
+            .refused, "\(call) has failed, and is not repeated because only an entity is undone: \(error)",
+            outcome: .executed)
     }
 }
 
@@ -212,6 +224,17 @@ extension Scheduler {
             relay.lastNumber += 1
             enqueue(SavedSend(SendID(producer, relay.lastNumber), to: target.receiver, call, start: target.start))
         }
+    }
+
+    /// Makes a dead letter of a timer's call.
+    mutating func giveUp(_ timer: SavedTimer, of process: Receiver) {
+        relay.lastNumber += 1
+        var send = SavedSend(SendID(producer, relay.lastNumber), to: process, timer.call, start: nil)
+        send.deadline = timer.deadline
+        send.failures = timer.failures
+        send.failures.retryAt = 0
+        send.abandoned = .unknown
+        enqueue(send)
     }
 
     mutating func enqueue(_ send: SavedSend) {
@@ -396,6 +419,10 @@ extension Scheduler {
             // The receiver would not have run it if an earlier attempt had succeeded. Another instance's may follow.
             lane = OutboxRelay.Lane(mayHaveRun: wall < endOfOtherAttempts(of: send) ?? .min)
             isGivenUp = failures.count >= Limits.sendFailures
+        case .failedHalfway(let error):
+            failures.add(error, backOff: Limits.sendBackOff, at: wall)
+            lane = OutboxRelay.Lane(mayHaveRun: true)
+            isGivenUp = true
         case .unknown(let why):
             failures.last = why
             failures.retryAt = 0

@@ -54,7 +54,7 @@ package struct Scheduler: Sendable {
 
     /// The work that the driver must perform after a poll of the scheduler.
     package struct Step: Hashable, Sendable {
-        /// The due timers. Run a turn for each, with ``Scheduler/admit(timer:)`` and
+        /// The due timers. Run a turn for each, with ``Scheduler/admit(timer:)`` and then
         /// ``Scheduler/fired(_:error:began:next:at:)`` inside it.
         package var timers: [SavedTimer] = []
         /// The sends to deliver. Call each receiver, and report with ``Scheduler/delivered(_:_:at:wall:)``.
@@ -79,8 +79,6 @@ package struct Scheduler: Sendable {
     }
 
     package struct Warnings: Hashable, Sendable {
-        /// Keys that were forgotten before their time.
-        package var forgottenKeys = 0
         /// The timers that keep their old period although the initializer now asks for another, because a method may
         /// have set the old one.
         package var unchangedTimers: [String] = []
@@ -99,6 +97,8 @@ package struct Scheduler: Sendable {
         case busy
         /// The key is not known, and is older than one that was forgotten.
         case expired
+        /// The key is new and has no time of birth, and the process can remember no more such keys.
+        case full
     }
 
     package var settings: SchedulerSettings
@@ -139,7 +139,9 @@ package struct Scheduler: Sendable {
 
     /// The calls with a key, and the incoming sends, whose turns are running.
     var running: Set<Once> = []
-    /// The timers that are being fired. The value is `false` if the timer was cancelled or replaced since.
+    /// The timers that wait for their turns, and those whose methods run. The value is `false` if the timer was
+    /// cancelled or replaced since, or another turn has taken it.
+    private var awaitingTurn: [String: Bool] = [:]
     var firing: [String: Bool] = [:]
     /// A timer whose method keeps setting it for a time that is no later, and how often it has.
     private var loop: (timer: String, count: Int)?
@@ -175,7 +177,7 @@ extension Scheduler {
         self.initialTimers = initialTimers
         relay = OutboxRelay(after: relay)
         differences = DifferenceRun()
-        for name in firing.keys { firing[name] = false }
+        for name in Array(awaitingTurn.keys) + firing.keys { disown(timer: name) }
         isChanged = false
         wantsCommit = false
         if initial == nil { resumeSends() }
@@ -256,12 +258,13 @@ extension Scheduler {
 
     /// Whether something is under way that ends by itself.
     package var isWorking: Bool {
-        isTouching || commitsUnderWay > 0 || !firing.isEmpty || relay.isWorking || !activities.claims.isEmpty
+        isTouching || commitsUnderWay > 0 || !awaitingTurn.isEmpty || !firing.isEmpty || relay.isWorking
+            || !activities.claims.isEmpty
     }
 
     /// Describes the work that ``isWorking`` refers to. The text stays the same while a timer loops.
     package var work: String {
-        if let name = loop?.timer ?? firing.keys.min() { return "the timer \(name)" }
+        if let name = loop?.timer ?? firing.keys.min() ?? awaitingTurn.keys.min() { return "the timer \(name)" }
         guard let send = state.sends.keys.min().flatMap({ state.sends[$0]?.first }) else { return "a save" }
         return send.isActivity
             ? "the activity \(send.call.method)" : "a send of \(send.call.method) to \(send.receiver.child)"
@@ -298,6 +301,7 @@ extension Scheduler {
     /// - Returns: whether a snapshot must follow even if the method is read-only, and the commit to wait for.
     package mutating func turnEnds(at now: Instant) -> (isChanged: Bool, commit: Commit?) {
         defer { isChanged = false }
+        thinDigests()
         return wantsCommit ? (true, beginCommit(since: now)) : (isChanged, nil)
     }
 
@@ -379,15 +383,21 @@ extension Scheduler {
         timer.setter = initial == nil ? .method : .initializer
         initial?.append(timer)
         cancelled.remove(timer.name)
-        if firing[timer.name] != nil { firing[timer.name] = false }
+        disown(timer: timer.name)
         record(.timer(timer))
     }
 
     package mutating func cancel(timer name: String) {
         initial?.removeAll { $0.name == name }
         if initial != nil { cancelled.insert(name) }
-        if firing[name] != nil { firing[name] = false }
+        disown(timer: name)
         if state.timers[name] != nil { record(.timerRemoved(name)) }
+    }
+
+    /// Makes the turns that wait for a timer, or fire it, leave it alone.
+    mutating func disown(timer name: String) {
+        if awaitingTurn[name] != nil { awaitingTurn[name] = false }
+        if firing[name] != nil { firing[name] = false }
     }
 
     /// Lets a timer that has failed fire again at once, because the cause is gone.
@@ -401,36 +411,43 @@ extension Scheduler {
 
     /// Picks the due timers. They fire one at a time, and so in the order of their times, unless turns are concurrent.
     private mutating func nextTimers(_ step: inout Step, at wall: WallTime) {
-        for name in state.timerOrder.reversed() where firing[name] == nil {
-            guard firing.count < (settings.isConcurrent ? Limits.firingTimers : 1), let timer = state.timers[name]
+        for name in state.timerOrder.reversed() where awaitingTurn[name] == nil && firing[name] == nil {
+            guard awaitingTurn.count + firing.count < (settings.isConcurrent ? Limits.firingTimers : 1),
+                let timer = state.timers[name]
             else { return }
             guard timer.next <= wall else { return step.ring(at: timer.next) }
-            firing[name] = true
+            awaitingTurn[name] = true
             step.timers.append(timer)
         }
     }
 
-    /// Whether the timer was neither cancelled nor replaced while its turn waited.
-    package func admit(timer name: String) -> Bool { firing[name] == true }
+    /// Returns whether to call the timer's method: it was not cancelled, replaced or fired while its turn waited.
+    package mutating func admit(timer name: String) -> Bool {
+        guard awaitingTurn.removeValue(forKey: name) == true else { return false }
+        firing[name] = true
+        return true
+    }
 
-    /// Reschedules or removes a timer that has fired. Call this in the timer's turn, whether it was admitted or not.
+    /// Reschedules or removes a timer that has fired. Call this in the timer's turn, if it was admitted.
     ///
     /// - Parameters:
     ///   - began: when its method was called.
     ///   - next: the following tick of a timer with a calendar; `nil` if it has none.
+    ///   - changed: this process, if the method has failed and what it changed stays. The method is then not called
+    ///     again: a repeating timer goes on to its next tick, and any other becomes a dead letter.
     /// - Returns: the timer, if it has failed. It is tried again unless its method has replaced or cancelled it.
     @discardableResult
     package mutating func fired(
-        _ timer: SavedTimer, error: String?, began: WallTime, next: WallTime? = nil, at wall: WallTime
+        _ timer: SavedTimer, error: String?, began: WallTime, next: WallTime? = nil, changed: Receiver? = nil,
+        at wall: WallTime
     ) -> SavedTimer? {
         var timer = timer
         let name = timer.name
         if let error { timer.failures.add(error, backOff: Limits.timerBackOff, at: wall) }
         if error == nil { watchForLoop(after: timer) }
-        guard firing.removeValue(forKey: name) == true, state.timers[name] != nil else {
-            return error == nil ? nil : timer
-        }
-        if error != nil {
+        let failed = error == nil ? nil : timer
+        guard firing.removeValue(forKey: name) == true, state.timers[name] != nil else { return failed }
+        if error != nil, changed == nil {
             record(.timer(timer))
             return timer
         }
@@ -441,8 +458,9 @@ extension Scheduler {
             record(.timer(timer))
         } else {
             record(.timerRemoved(name))
+            if let changed, let failed { giveUp(failed, of: changed) }
         }
-        return nil
+        return failed
     }
 
     /// Counts how often in a row a timer's method has set the timer again for no later time, in order to warn of a
@@ -459,7 +477,7 @@ extension Scheduler {
 
     /// Handles a timer that got no turn, as when the process is moving. It is tried again after a pause.
     package mutating func notFired(_ name: String, at now: Instant) {
-        firing[name] = nil
+        awaitingTurn[name] = nil
         pausedUntil = now.advanced(by: Limits.copyRetry)
     }
 }

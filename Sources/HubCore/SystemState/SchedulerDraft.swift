@@ -14,9 +14,12 @@ package struct SchedulerDraft: Sendable {
     /// A copy of the scheduler with the `checked` edits applied, from which the call reads its own changes.
     package private(set) var preview: Scheduler?
 
+    /// Why the call must be undone, if a function that cannot throw has failed in it.
+    package var failure: HubError?
+
     package init() {}
 
-    package var isEmpty: Bool { checked.isEmpty && appended.isEmpty }
+    package var isEmpty: Bool { checked.isEmpty && appended.isEmpty && failure == nil }
 
     /// Buffers an edit. Unless it only appends, it is first tried on ``preview``, and throws if a limit refuses it.
     ///
@@ -33,6 +36,7 @@ package struct SchedulerDraft: Sendable {
     /// Makes all edits, or none if the scheduler has reached a limit since they were added.
     package mutating func apply(to scheduler: inout Scheduler) throws(HubError) {
         preview = nil
+        if let failure { throw failure }
         let before = checked.count > 1 ? scheduler : nil
         do throws(HubError) {
             for edit in checked { try edit(&scheduler) }

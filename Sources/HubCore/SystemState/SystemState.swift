@@ -6,9 +6,6 @@ internal import DequeModule
 // idempotency keys, outbox and recent events. This file has its parts, `SystemState` itself, and the changes that can
 // be applied to it. `Scheduler` decides on those changes.
 
-/// Nanoseconds since 1970 on the clock that processes read.
-package typealias WallTime = Int64
-
 extension WallTime {
     /// Saturates instead of overflowing.
     package func later(by time: Duration) -> WallTime { Instant(nanoseconds: self).advanced(by: time).nanoseconds }
@@ -42,15 +39,20 @@ package struct Failures: Hashable, Sendable {
     package var attempt: Stamp?
     /// For an activity, whether its process has cancelled it, so that it makes no dead letter.
     package var isCancelled = false
-    /// For an activity, how many counted attempts a shutdown has cancelled. Release 1.2.0 drops this number.
-    package var interrupted = 0
+    /// For an activity, how many counted attempts have used up no retry.
+    package var excused = 0
+    /// For an activity, whether the attempt in flight has changed the checkpoint. Releases up to 1.6 drop this.
+    package var hasProgressed = false
+    /// For an activity, the retries that were used up at its last progress. They no longer lengthen the pause. Releases
+    /// up to 1.6 drop this.
+    package var beforeProgress = 0
     /// For an activity, whether the last attempt has chosen the time of the next. Releases up to 1.5 drop this.
     package var isPostponed = false
 
     package init() {}
 
     mutating func add(_ error: String, backOff: ClosedRange<Duration>, at wall: WallTime) {
-        retryAt = wall.later(by: Backoff.pause(doubled: count - interrupted, in: backOff))
+        retryAt = wall.later(by: Backoff.pause(doubled: count - excused - beforeProgress, in: backOff))
         count = count + 1
         last = error
         isPostponed = false
@@ -453,6 +455,12 @@ package struct SystemState: Equatable, Sendable {
             if isLater { low = middle + 1 } else { high = middle }
         }
         return low
+    }
+
+    /// The names of the timers that may fire at this time, the latest first.
+    func timerNames(dueAt wall: WallTime) -> ArraySlice<String> {
+        guard timerOrder.last.flatMap({ timers[$0]?.next }) ?? .max <= wall else { return [] }
+        return timerOrder[orderIndex(of: SavedTimer("", SavedCall("", []), at: wall.later(by: .nanoseconds(1))))...]
     }
 
     /// All timers, the next to fire first.

@@ -45,7 +45,7 @@ package struct TimerBacklog<Waiter: Sendable>: Sendable {
 
 extension SavedTimer {
     /// Whether the timer needs a permit from the ``TimerBacklog``. A timer that has failed does, because overload may
-    /// have been the cause. An expiry never does: a call that overtook it would revive its entity.
+    /// have been the cause. An expiry never does, because it runs none of the process's code.
     package func isOverdue(at wall: WallTime) -> Bool {
         name != Self.expiryName && (failures.count > 0 || due.later(by: Limits.overdue) < wall)
     }

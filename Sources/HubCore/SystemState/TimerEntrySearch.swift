@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A scan of all stored states that repairs the ``TimerIndex``. The scan adds the ``TimerIndexEntry`` of any state that
-/// has a due time and lacks one.
+/// has a due time and lacks one. It also wakes the sleepers whose states hold removed data, so that they are compacted.
 ///
-/// Releases up to 1.3 could delete an entry that a state still needed. The store records how far the last scan has come,
-/// so that any node can resume it. It also records when a node last saw a member that may run such a release. A scan
-/// that began after that time is the final one.
+/// Releases up to 1.3 could delete an entry that a state still needed, and those up to 1.6 left removed data. The store
+/// records how far the last scan has come, so that any node can resume it. It also records when a node last saw a member
+/// that may run such a release. A scan that began after that time is the final one.
 package struct TimerEntrySearch: Equatable, Sendable {
     package enum Step: Equatable, Sendable {
         case read(TimerEntrySearch)
@@ -31,7 +31,7 @@ package struct TimerEntrySearch: Equatable, Sendable {
         !isShared || members.first { $0.service != .draining }?.name == node
     }
 
-    /// - Parameter seen: when a member that may lose index entries was last seen, if ever.
+    /// - Parameter seen: when a member with such a release was last seen, if ever.
     package static func step(after stored: TimerEntrySearch?, earlierReleaseSeen seen: WallTime?, at wall: WallTime)
         -> Step
     {

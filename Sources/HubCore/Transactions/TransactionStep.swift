@@ -91,6 +91,9 @@ package struct TransactionRow: Equatable, Sendable {
     /// When the entity must be woken: the time of the ``TimerIndexEntry`` that is committed with the row.
     package var due: UInt64?
     package var history: [HistoryRecord] = []
+    /// The size of the entity's whole state. It counts even if `value` has only a difference, so that the size of a
+    /// transaction does not depend on how busy its entities are.
+    package var ownBytes = 0
 
     package init(_ child: ChildID, version: [UInt8], value: [UInt8]) {
         self.child = child
@@ -99,7 +102,7 @@ package struct TransactionRow: Equatable, Sendable {
     }
 
     var byteCount: Int {
-        let own = history.reduce(value.count) { $0 + $1.name.rawValue.utf8.count + $1.value.count }
+        let own = history.reduce(max(value.count, ownBytes)) { $0 + $1.name.rawValue.utf8.count + $1.value.count }
         guard let fields else { return own }
         return own + fields.layout.count + fields.entries.count + fields.json.count
     }

@@ -8,7 +8,7 @@ package struct Penalty: Equatable, Sendable {
         case backoff
         /// The process is quarantined. → none
         case child
-        /// Its kind is quarantined. → none
+        /// Its kind is quarantined, for a pause. → none
         case kind
     }
 
@@ -17,6 +17,8 @@ package struct Penalty: Equatable, Sendable {
     package var last: Trap
     /// The sorts of the process's code that have trapped, such as its methods (`serving`) or its initializer.
     package var code: TrapSite.Code
+    /// How long after the last trap the quarantine of a kind ends.
+    package var pause: Duration?
 
     /// Makes the penalty for these traps; `nil` if there are none.
     init?(_ cause: Cause, after traps: [Trap]) {
@@ -44,7 +46,9 @@ package struct Penalty: Equatable, Sendable {
         return switch cause {
         case .backoff: "the process trapped in \(place), and runs again after a back-off"
         case .child: "the process trapped \(count) times in a row, last in \(place)"
-        case .kind: "processes of the kind \(last.kind) trapped \(count) times, last \(last.child) in \(place)"
+        case .kind:
+            "processes of the kind \(last.kind) trapped \(count) times, last \(last.child) in \(place). "
+                + "The kind runs again \((pause ?? .zero).components.seconds) s after that trap"
         }
     }
 }

@@ -39,7 +39,20 @@ package struct Release: Hashable, Sendable {
     package init(named name: String) { number = XXHash64.hash(name) }
 }
 
-/// One trap. Only its two flags ever change, and only to `true`, so the reports of members merge in any order.
+/// When a kind is quarantined. It travels with the trap, because other members may lack the kind or have other settings.
+package struct TrapRule: Equatable, Sendable {
+    /// The trapped processes that quarantine their kind.
+    package var threshold: Int
+    /// The first pause of the kind.
+    package var wait: Duration
+
+    package init(threshold: Int = Limits.trappedOfKind, wait: Duration = Limits.trapWait) {
+        self.threshold = threshold
+        self.wait = .milliseconds(min(wait, Limits.longestTrapWait).wholeNanoseconds / 1_000_000)
+    }
+}
+
+/// One trap. Its two flags only change to `true`, and its rule is only added, so members' reports merge in any order.
 package struct Trap: Equatable, Sendable {
     package var child: ChildID
     package var kind: ProcessKind
@@ -51,6 +64,8 @@ package struct Trap: Equatable, Sendable {
     /// Whether the trap no longer counts against its process, and whether it no longer counts against its kind.
     package var isForgiven = false
     package var isForgivenForKind = false
+    /// `nil` if the trap has only come from or through nodes of 1.6.
+    package var rule: TrapRule?
 
     package init(
         of child: ChildID, _ kind: ProcessKind, in site: TrapSite, on host: (node: NodeName, release: Release),
@@ -99,4 +114,7 @@ package enum TrapNote: Equatable, Sendable {
     case penaltiesChanged(Penalties)
     case trapped(Trap)
     case quarantined(Penalty)
+    case quarantineEnded(ProcessKind)
+    /// The quarantines that apply on each member, by its release. Members without one are left out.
+    case quarantinesChanged([NodeName: Penalties])
 }

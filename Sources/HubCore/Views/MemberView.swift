@@ -14,6 +14,9 @@ package struct MemberView: Equatable, Sendable {
     package var departures: [Departure]
     /// Whether the node has just joined, and has yet to reach members that it has heard of.
     package var isPartial = false
+    /// Whether the members may be all that there is of the cluster. If not, nodes that this one cannot reach may be
+    /// running, and a node without states would answer as if every process were new.
+    package var mayFound = true
 
     package init(
         version: UInt64, node: NodeName, status: MembershipStatus, members: [Member], departures: [Departure] = []

@@ -8,6 +8,8 @@ public struct PlacementView: Hashable, Sendable {
     public var node: NodeName
     /// The members that accept children, sorted by name.
     public var members: [Candidate]
+    /// The members on which each kind keeps failing.
+    var failing: [ProcessKind: Set<NodeName>] = [:]
 
     /// Creates a view, for example to test a strategy. Pass the members sorted by name.
     public init(version: UInt64, node: NodeName, members: [Candidate]) {
@@ -43,8 +45,18 @@ public struct PlacementView: Hashable, Sendable {
     }
 }
 
+extension PlacementView {
+    /// The view without the members on which a kind keeps failing; `nil` if there is none, or no other would be left.
+    func working(for kind: ProcessKind) -> PlacementView? {
+        guard let nodes = failing[kind] else { return nil }
+        var view = self
+        view.members.removeAll { nodes.contains($0.name) }
+        return view.members.contains { $0.weight > 0 } ? view : nil
+    }
+}
+
 extension PlacementView.Candidate {
-    init(_ member: Member) {
+    package init(_ member: Member) {
         self.init(
             name: member.name, weight: member.traits.weight, zone: member.traits.zone, labels: member.traits.labels)
     }

@@ -92,6 +92,8 @@ extension HubError {
             case fellBehind
             case rewound
             case unsavableState
+            case backingOff
+            case gaveUp
         }
 
         private let wrapped: Wrapped
@@ -207,5 +209,10 @@ extension HubError {
         /// encoding threw. The process has returned to its last saved state. With the outcome `notExecuted`, only this call
         /// is undone, for example because it would lose the properties of another release.
         public static let unsavableState = Code(.unsavableState)
+        /// The process has failed, and its next restart is after the call's deadline. The message names the failure.
+        public static let backingOff = Code(.backingOff)
+        /// The process has failed ``RestartSettings/giveUpAfter`` times, and does not run until it is restarted. The
+        /// message names the failure.
+        public static let gaveUp = Code(.gaveUp)
     }
 }

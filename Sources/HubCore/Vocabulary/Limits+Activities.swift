@@ -15,6 +15,10 @@ extension Limits {
     package static let permitReminderStep: Duration = .milliseconds(100)
     /// The longest pause between two attempts.
     package static let activityPause: Duration = .seconds(365 * 86_400)
+    /// Up to this attempt of an activity, one that changes the checkpoint or asks to wait uses up no retry.
+    package static let excusedAttempts = 1_000
+    /// How many sends and activities in a row, each caused by the one before, belong to one trace.
+    package static let traceHops = 50
     /// The longest period that an activity's rate limit may have.
     package static let ratePeriod: Duration = .seconds(86_400)
     /// How much further apart attempts are than their rate demands, because their latency to the service varies.

@@ -42,6 +42,8 @@ extension Limits {
     package static let listWarning = Duration.seconds(60)
     /// How long, and how many times, a node waits for a member to confirm that it has ended a user's streams.
     package static let reauthorization = (time: Duration.seconds(2), attempts: 3)
+    /// How long a node uses the gateways' signing key before it compares it with the store's and the members' again.
+    package static let signingKeyAge = Duration.seconds(10)
     /// The commands whose effects one follower may be waiting to see in its lists.
     package static let awaitedCommands = 256
 }

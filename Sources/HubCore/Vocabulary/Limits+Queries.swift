@@ -31,6 +31,11 @@ extension Limits {
     /// The values that a query may count by.
     package static let queryGroups = 1_000
     package static let queryPage = (standard: 100, most: 1_000)
+    /// The most that a query without a limit returns, and a live list without one.
+    package static let wholeQuery = (count: 10_000, bytes: 64 << 20)
+    package static let wholeList = (count: 1_000, bytes: 16 << 20)
+    /// The states that such a query reads before it checks their size again.
+    package static let wholeQueryBatch = 25
     package static let queryDeadline: Duration = .seconds(15)
     /// The states that one query may read because no index has their fields.
     package static let scannedEntities = 10_000

@@ -70,7 +70,7 @@ extension Limits {
 
     // MARK: Idempotency keys
 
-    /// The most keys that a kind may keep.
+    /// The most keys that a kind may keep, and the most digests of keys without a time of birth.
     package static let keys = 100_000
     /// The largest answer that is kept for a repeated call, and the total of one process's kept answers.
     package static let keptReplyBytes = 256 << 10
@@ -155,7 +155,7 @@ extension Limits {
     /// The size of one send to a system process, unless a single change is larger.
     package static let handoffBytes = 256 << 10
     package static let digestsPerChange = 4_096
-    /// The most dead letters of a hub, and their total size. The oldest are dropped first.
+    /// The most dead letters of a hub, and their total size. Further ones wait in the outboxes of their senders.
     package static let deadLetters = 10_000
     package static let deadLetterBytes = 16 << 20
     /// How long a leaving node waits for progress in delivering the sends of processes that have ended.

@@ -9,6 +9,8 @@ extension Limits {
     package static let transactionCalls = 1_000
     /// The rows and arguments of one transaction. They travel in one call, with their names.
     package static let transactionBytes = argumentBytes - (64 << 10)
+    /// The most digests of idempotency keys that an entity's row carries. More stay in the chunks of its journal.
+    package static let digestsInRow = 1_024
     /// How long an attempt has to lock all its entities, in the order of their ids, before it is undone. A locked
     /// entity waits as long again for the outcome. If none comes, the entity restarts, so that it never goes on from
     /// half a transaction.

@@ -166,6 +166,8 @@ package enum Limits {
     package static let hookTime: Duration = .seconds(5)
     /// How long a start waits for hooks that are still handling earlier events.
     package static let hookOrder: Duration = .milliseconds(100)
+    /// How far hooks may be behind before the cluster's events overtake the others.
+    package static let hookLag: Duration = .seconds(1)
     /// Hook calls that may queue behind slower ones.
     package static let waitingHooks = 1 << 17
     /// Events buffered per subscriber. On overflow the oldest are dropped.
@@ -199,8 +201,14 @@ package enum Limits {
     package static let restartBackoffMaximum: Duration = .seconds(30)
     /// After a failed initializer succeeds, other children of its kind are retried within this time, at most once.
     package static let recovery: Duration = .seconds(2)
-    /// An instance that runs this long resets the count of consecutive failures.
+    /// An instance that runs this long ends a row of failures.
     package static let steadyInstance: Duration = .seconds(10)
+    /// How long a failure counts by default, and how many of a child's failures are remembered for that.
+    package static let failureWindow: Duration = .seconds(300)
+    package static let rememberedFailures = 1_000
+    /// After the log's line on a failure, when the like ones are first summed up, how often from then on, and how many
+    /// causes are told apart for one kind.
+    package static let failureLog = (first: Duration.seconds(5), interval: Duration.seconds(30), causes: 8)
     /// How long a new child's announcement waits for its initializer, so that peers get one update.
     /// A start through another node then takes six messages instead of ten.
     package static let startWithheld: Duration = .milliseconds(2)
@@ -247,6 +255,8 @@ package enum Limits {
     /// The longest pause of a move, from the last turn on the source to the first on the target. Large states get more
     /// time. If the target has not taken the state by then, the source goes on, since it may have the only copy.
     package static let pauseLimit: Duration = .seconds(1)
+    /// How long a move waits for a `run()` that ignores its cancellation, before it lets other moves go first.
+    package static let overdueBody: Duration = .seconds(15)
     /// After a move that paused it for at least `longPause`, a process serves `servingPerPause` times as long before it
     /// moves again.
     package static let longPause: Duration = .milliseconds(100)
@@ -287,6 +297,8 @@ package enum Limits {
     package static let idleStep: Duration = .milliseconds(250)
     /// The default idle time of an entity.
     package static let entityIdle: Duration = .seconds(120)
+    /// The shortest and the longest pause between two looks for a change that a task has made to an entity's state.
+    package static let changeLooks: ClosedRange<Duration> = .seconds(1) ... .seconds(32)
     /// The shortest expiry of an entity.
     package static let shortestExpiry: Duration = .seconds(1)
     /// The share of its memory above which a node wakes no entity.
@@ -421,8 +433,8 @@ package enum Limits {
     package static let comparedStates = 32
     /// How long a restore waits for a process to finish its calls, before it sets aside the last saved state.
     package static let lastCallsWait: Duration = .seconds(5)
-    /// The nesting of a state that operators edit or compare.
-    package static let editedDepth = 64
+    /// JSON is converted recursively. Each level of a state may take `stackBytes`, and any stack has room for `least`.
+    package static let jsonDepth = (least: 64, stackBytes: 8 << 10)
     /// The differences of two states that are shown, and the bytes of each value.
     package static let shownChanges = (count: 200, bytes: 1_024)
     /// Longer lists are compared place by place, because finding insertions takes quadratic time.
@@ -439,6 +451,15 @@ package enum Limits {
     package static let lackingRepeats = 3
     package static let lackingRepeat: Duration = .seconds(1)
 
+    /// A kind fails on a node if all its children there, at least so many, have each failed so often.
+    package static let failingOfKind = 3
+    package static let failuresOfEach = 3
+    /// How often such a node asks the members about the kind, and for how many rounds their answers must hold.
+    package static let kindRound: Duration = .seconds(2)
+    package static let kindRounds = 3
+    /// How long it then lacks the kind. The time doubles with each relapse.
+    package static let lackingPauses: ClosedRange<Duration> = .seconds(300)...(.seconds(3_600))
+
     // Traps and blocked threads.
 
     /// The traps that a hub remembers. Older ones no longer count.
@@ -450,6 +471,9 @@ package enum Limits {
     package static let trapMemory: Duration = .seconds(600)
     /// The back-off after a trap.
     package static let trapWait: Duration = .seconds(15)
+    package static let longestTrapWait: Duration = .seconds(365 * 86_400)
+    /// The bounds of a kind's quarantine, which doubles from the back-off after a trap.
+    package static let quarantinePauses: ClosedRange<Duration> = .seconds(1)...(.seconds(3_600))
     /// How often a node that knows of traps compares them with a member.
     package static let trapRound: Duration = .seconds(5)
     /// How long a node whose memory may be corrupt lives on, to tell its members and its store.

@@ -14,6 +14,8 @@ package struct MissedCall: Sendable {
     package let isCast: Bool
     /// The call only tells its receiver that it need no longer deduplicate a send. No process is woken for that.
     package let onlyForgets: Bool
+    /// Whether the call may start a process that has no saved state. What concerns only its past must not.
+    package let mayCreate: Bool
 
     package init(_ outgoing: OutgoingCall, to child: ChildID, once: Once?, isCast: Bool, calledAt: Instant) {
         self.child = child
@@ -21,6 +23,7 @@ package struct MissedCall: Sendable {
         self.calledAt = calledAt
         self.isCast = isCast
         onlyForgets = if case .forget? = once { true } else { false }
+        mayCreate = !onlyForgets && once != .activity
     }
 }
 

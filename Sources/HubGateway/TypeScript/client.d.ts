@@ -85,9 +85,9 @@ export interface CommandOptions extends ReadOptions {
         [Name in keyof Lists]?: (value: Lists[Name]["value"], input: Lists[Name]["input"]) => Lists[Name]["value"];
     } | undefined;
     /**
-     * Whether it waits for the answers of the earlier ordered commands for its id. By default, it does if it has an
-     * optimistic update. If its time ends while it waits, it is "notExecuted". It also goes after an "unknown" outcome,
-     * although that command may still run.
+     * Whether it runs after the earlier ordered commands for its kind and id. By default, it does if it has an
+     * optimistic update. If its time ends before a request has carried it, it is "notExecuted". It also goes after an
+     * "unknown" outcome, although that command may still run.
      */
     ordered?: boolean | undefined;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Foundation
+internal import HubCore
 
 /// Validates the values of a parsed connection string, and redacts them in error messages.
 ///
@@ -34,6 +35,16 @@ struct AddressOptions {
     init(_ values: [String: String]) { self.values = values }
 
     subscript(key: String) -> String? { values[key] }
+
+    /// Whether every server is reached through a Unix socket or loopback. libpq dials `hostaddr` if there is one.
+    var isOnThisMachine: Bool {
+        let (hosts, addresses) = (values["host"] ?? "", values["hostaddr"] ?? "")
+        let dialed = addresses.split(separator: ",", omittingEmptySubsequences: false)
+        return (dialed + (dialed.contains("") ? hosts.split(separator: ",") : [])).allSatisfy {
+            $0.isEmpty || $0.hasPrefix("/") || $0.hasPrefix("@")
+                || PeerAddress(host: $0.lowercased(), port: 1).isLoopback
+        }
+    }
 
     static func withoutForeignParameters(_ url: String) -> String {
         // A password may have a question mark.

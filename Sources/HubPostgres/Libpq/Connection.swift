@@ -35,17 +35,18 @@
             ]
             // TCP does not probe while it has data that is not acknowledged.
             if PQlibVersion() >= 120_000 { settings.append(("tcp_user_timeout", "\(lost * 1_000)")) }
-            settings += [("dbname", address.text)] + address.systemRoots + hosts.settings
-            let keys = settings.map { strdup($0.0) }
-            let values = settings.map { strdup($0.1) }
-            defer { for text in keys + values { free(text) } }
-            let constant = { (texts: [UnsafeMutablePointer<CChar>?]) in texts.map { UnsafePointer($0) } + [nil] }
-            guard let handle = PQconnectdbParams(constant(keys), constant(values), 1) else {
+            let tls = address.tls
+            settings += [("dbname", address.text)] + tls.settings + hosts.settings
+            guard let handle = ConnectionString.withArrays(settings, { PQconnectdbParams($0, $1, 1) }) else {
                 throw PostgresFailure("there is no memory for a connection")
             }
             self.handle = handle
             guard PQstatus(handle) == CONNECTION_OK, PQsetnonblocking(handle, 1) == 0 else {
-                throw broken(address.options.redact)
+                throw broken { message in
+                    let isOfTLS =
+                        tls.isDefault && ["SSL", "ertifi", "host name must"].contains(where: message.contains)
+                    return (isOfTLS ? "\(ConnectionString.tlsAdvice); " : "") + address.options.redact(message)
+                }
             }
             PQsetNoticeReceiver(
                 handle,

@@ -44,16 +44,55 @@
         var description: String { "a connection string" }
         var customMirror: Mirror { Mirror(self, children: []) }
 
-        /// The settings that emulate `sslrootcert=system`, which libpq before version 16 takes for a file name.
-        var systemRoots: [(String, String)] {
+        /// It is short, because a log cuts an error off.
+        static let tlsAdvice = """
+            off loopback, TLS is verified: name the authority with sslrootcert, or set sslmode or PGSSLMODE to require \
+            (unverified) or disable
+            """
+
+        /// The settings of TLS that override the string's, and whether they are the default for a server off loopback.
+        var tls: (settings: [(String, String)], isDefault: Bool) {
             let environment = ProcessInfo.processInfo.environment
-            guard PQlibVersion() < 160_000, options["sslrootcert"] ?? environment["PGSSLROOTCERT"] == "system" else {
-                return []
+            let all = completed
+            var roots = all["sslrootcert"] ?? ""
+            // libpq's default, `prefer`, verifies nothing, and goes on without TLS if the server says so.
+            let isChosen =
+                all["sslmode"] ?? "prefer" != "prefer" || options["sslmode"] ?? environment["PGSSLMODE"] == "prefer"
+            let isDefault = !isChosen && !AddressOptions(all).isOnThisMachine
+            let ownRoots = "\(environment["HOME"] ?? NSHomeDirectory())/.postgresql/root.crt"
+            if isDefault, roots.isEmpty, !FileManager.default.fileExists(atPath: ownRoots) { roots = "system" }
+            // Anybody can get a certificate from the system's authorities, so the name must be checked too.
+            guard isDefault || (roots == "system" && PQlibVersion() < 160_000) else { return ([], false) }
+            // Before version 16, libpq takes `system` for a file name.
+            if roots == "system", PQlibVersion() < 160_000 {
+                let usual = [
+                    "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem",
+                ]
+                roots =
+                    environment["SSL_CERT_FILE"] ?? usual.first { FileManager.default.fileExists(atPath: $0) }
+                    ?? usual[0]
             }
-            let usual = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"]
-            let file = environment["SSL_CERT_FILE"] ?? usual.first { FileManager.default.fileExists(atPath: $0) }
-            // Anybody can get a certificate from these authorities, so the name must be checked too.
-            return [("sslrootcert", file ?? usual[0]), ("sslmode", "verify-full")]
+            return ([("sslrootcert", roots), ("sslmode", "verify-full")], isDefault)
+        }
+
+        /// The options, with what libpq adds from its environment variables and its service file. Only a connection
+        /// tells those, so this makes one that an invalid value ends before it dials.
+        private var completed: [String: String] {
+            let handle = Self.withArrays([("dbname", text), ("target_session_attrs", "none")]) {
+                PQconnectStartParams($0, $1, 1)
+            }
+            defer { PQfinish(handle) }
+            return PQconninfo(handle).map(Self.consume) ?? [:]
+        }
+
+        /// Passes settings to a function of libpq, as its arrays of keys and of values.
+        static func withArrays<Result>(
+            _ settings: [(String, String)], _ body: ([UnsafePointer<CChar>?], [UnsafePointer<CChar>?]) -> Result
+        ) -> Result {
+            let keys = settings.map { strdup($0.0) }
+            let values = settings.map { strdup($0.1) }
+            defer { for text in keys + values { free(text) } }
+            return body(keys.map { UnsafePointer($0) } + [nil], values.map { UnsafePointer($0) } + [nil])
         }
 
         private static let schemes = ["postgresql://", "postgres://"]

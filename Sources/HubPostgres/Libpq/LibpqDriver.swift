@@ -20,7 +20,8 @@
         ///     it leaves out comes from libpq's environment variables and password file, except `connect_timeout` and
         ///     `target_session_attrs`: unless the string sets them, they are 4 seconds and `read-write`, whatever
         ///     `PGCONNECT_TIMEOUT` and `PGTARGETSESSIONATTRS` say. A URL's `pgbouncer`, `supa`, `workaround`,
-        ///     `connection_limit` and `pool_timeout` are for other clients, and are ignored.
+        ///     `connection_limit` and `pool_timeout` are for other clients, and are ignored. Off loopback, the default
+        ///     `sslmode` is `verify-full`, with the system's authorities unless libpq has a root certificate.
         ///   - connections: how many may be in use at once. Queries use at most half of them, or the only one.
         ///   - timeLimit: how long a statement may wait for a connection, and how long the server may be silent.
         public init(_ address: String, connections: Int = 4, timeLimit: Duration = .seconds(30)) {

@@ -9,6 +9,7 @@ internal import Synchronization
 final class Database: Sendable {
     let driver: any PostgresDriver
     private let isPrepared = Atomic(false)
+    private let hasSeenTables = Atomic(false)
     private let hasReadingWrite = Atomic(false)
     private let hasEntries = Atomic(false)
     private let hasSizes = Atomic(false)
@@ -106,6 +107,7 @@ final class Database: Sendable {
     /// Creates or upgrades the tables, and notes which functions are usable. It reads the schema's version first, so
     /// that a role that may not create tables can use existing ones.
     func prepare() async throws {
+        let hadTables = hasSeenTables.load(ordering: .acquiring)
         var version = 0
         var revision = 0
         if try await !driver.rows(of: Schema.exists, []).isEmpty {
@@ -118,11 +120,18 @@ final class Database: Sendable {
             throw PostgresFailure(
                 "the hub's tables have version \(version), and this release knows only \(Schema.steps.count)")
         }
+        // New tables would make every sleeping process answer as if it were new.
+        if version == 0, hadTables {
+            throw PostgresFailure(
+                "the hub's tables are gone: check the address and search_path, or put them back. To begin with empty "
+                    + "ones, restart all nodes")
+        }
         if isReadOnly {
             guard version > 0 else { throw PostgresFailure("no hub has used this database") }
             return isPrepared.store(true, ordering: .releasing)
         }
         if version < Schema.steps.count { _ = try await driver.rows(of: Schema.upgrade, []) }
+        hasSeenTables.store(true, ordering: .releasing)
         if revision < Schema.revisions.count { _ = try await driver.rows(of: Schema.revise, []) }
         let mayRead = try await !driver.rows(of: Schema.mayReadInWrites, []).isEmpty
         hasReadingWrite.store(mayRead, ordering: .relaxed)

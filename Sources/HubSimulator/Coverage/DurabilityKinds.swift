@@ -56,7 +56,9 @@ extension DurabilityEffect {
         case .snapshot: .snapshot
         case .release(_, _, let loss): loss == nil ? .release : .loss
         case .merge: .merge
-        case .fenced, .tell(.directoryWentBack), .tell(.storeDoubted), .tell(.storeWentBack): nil
+        case .fenced, .tell(.directoryWentBack), .tell(.storeDoubted), .tell(.storeWentBack),
+            .tell(.refusedStateDropped):
+            nil
         // Every simulated state can be saved.
         case .judged, .tell(.unsavable): nil
         case .outranked: .outranked

@@ -4,7 +4,7 @@ internal import HubCore
 
 /// Checks activities, the work that a process has done by an outside service. None may begin before it is saved or more
 /// often than its retry policy allows, and each must end with a true report. An attempt must resume from what the
-/// one before it has left.
+/// one before it has left, and an attempt that has made progress must not use up a retry.
 ///
 /// The ``StopChecker`` checks that no call-back takes effect twice. Here a *call-back* is the call of the activity's
 /// answer method. A process is *mortal* if it may be stopped.
@@ -22,20 +22,23 @@ struct ActivityLedger {
         var hasSucceeded = false
         var mayBeCancelled = false
         var wasInterrupted = false
+        /// The attempts that have begun and may be excused, because they make checkpoints or ask to wait.
+        var excusable = 0
         /// The attempts that have begun: their numbers, and the checkpoints that they began with and made.
         var attempts: [Stamp: (number: Int, checkpoints: [[UInt8]])] = [:]
-        /// The last checkpoint of each attempt that has failed, by the text of its failure.
-        var lastCheckpoints: [String: [UInt8]] = [:]
+        /// Each attempt that has failed with a checkpoint, by the text of its failure: how it began, and its last one.
+        var failed: [String: (failures: Failures, checkpoint: [UInt8])] = [:]
 
         var allowedBegins: Int {
-            let attempts = terms[name]?.attempts ?? 0
-            return attempts > 1 && wasInterrupted ? attempts + 1 : attempts
+            guard let terms = terms[name], terms.attempts > 1 else { return 1 }
+            return terms.attempts + (wasInterrupted ? 1 : 0) + min(excusable, terms.lastExcused)
         }
     }
 
     static let terms: [MethodName: ActivityTerms] = [
         "once": ActivityTerms(attempts: 1, backOff: .seconds(1) ... .seconds(1), deadline: .seconds(2)),
-        "retried": ActivityTerms(attempts: 3, backOff: .milliseconds(200) ... .seconds(3), deadline: .seconds(2)),
+        "retried": ActivityTerms(
+            attempts: 2, backOff: .milliseconds(200) ... .seconds(3), deadline: .seconds(2), lastExcused: 2),
     ]
     static let permits = 4
     /// How long an activity may take to end. It is long, because each attempt may be lost with its node, and the
@@ -60,15 +63,21 @@ struct ActivityLedger {
         checkpoints += 1
         let (key, bytes) = (CallChecker.state(in: attempt.send.call.arguments), CallChecker.bytes(of: checkpoints))
         entries[key]?.attempts[attempt.stamp]?.checkpoints.append(bytes)
-        if let failure { entries[key]?.lastCheckpoints[failure] = bytes }
+        if let failure { entries[key]?.failed[failure] = (attempt.send.failures, bytes) }
         return bytes
     }
 
     /// Returns what is wrong with the checkpoint that an attempt begins with, if anything.
     private func fault(ofResuming attempt: ActivityAttempt, _ entry: Entry, in world: HubWorld) -> String? {
         let checkpoint = attempt.send.call.checkpoint
-        if let last = entry.lastCheckpoints[attempt.send.failures.last], last != checkpoint {
-            return "knows how its last attempt has failed, but not that attempt's last checkpoint"
+        if let last = entry.failed[attempt.send.failures.last] {
+            guard last.checkpoint == checkpoint else {
+                return "knows how its last attempt has failed, but not that attempt's last checkpoint"
+            }
+            let isExcused = attempt.send.failures.excused > last.failures.excused
+            if !isExcused, last.failures.count <= Self.terms[entry.name]?.lastExcused ?? 0 {
+                return "has used up a retry for an attempt that made progress"
+            }
         }
         // An outbox drainer may have begun with an older state of the process.
         let before = entry.attempts.values.filter { $0.number == attempt.number - 1 }

@@ -43,10 +43,11 @@ struct AskedWork {
         case stop
         case change([String: MetadataValue], Set<String>)
         case move(NodeName)
+        case restart
 
         var isChange: Bool {
             switch self {
-            case .change, .move: true
+            case .change, .move, .restart: true
             case .start, .stop: false
             }
         }
@@ -57,6 +58,7 @@ struct AskedWork {
             case .stop: "stop"
             case .change: "change"
             case .move: "move"
+            case .restart: "restart"
             }
         }
     }
@@ -155,7 +157,7 @@ extension HostedHub {
     }
 
     private func draw(_ id: ChildID) -> Child {
-        let behaviour: Behaviour = chance.below(2) == 0 ? .ok : chance.pick(Behaviour.allCases)
+        let behaviour: Behaviour = chance.below(2) == 0 ? .ok : chance.pick(Behaviour.drawn)
         var child = Child(id: id, kind: behaviour.kind, arguments: [UInt8(chance.below(256))])
         if chance.below(4) == 0 { child.restart = chance.pick(RestartPolicy.allCases) }
         if chance.below(3) == 0 { child.tags = ["t\(chance.below(3))"] }
@@ -193,6 +195,16 @@ extension HostedHub {
     func move(_ id: ChildID, to target: NodeName, deadline: Duration) {
         let number = ask(.move(target), [id], Time(deadline))
         post(.moveAsked(OperationID(number), id, to: target, deadline: deadline))
+    }
+
+    /// Revives a child that has given up, as its operator would.
+    func restart(_ id: ChildID) {
+        guard !world.isClosing, !isLeaving, failedHosts[id]?.stage == .gaveUp else { return }
+        let number = ask(.restart, [id], Time(Limits.callDeadline))
+        operations[number]?.isFleeting = [id]
+        let isFresh = number % 2 == 0
+        if isFresh { world.freshlyRestarted.insert(id) }
+        post(.restartAsked(OperationID(number), id, isFresh: isFresh, deadline: Limits.callDeadline))
     }
 
     func pinTemporarily(_ id: ChildID, to target: NodeName?) {

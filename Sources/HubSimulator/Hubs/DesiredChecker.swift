@@ -59,7 +59,7 @@ struct DesiredChecker {
             case .stop:
                 entry.running = nil
                 entry.stopAsked = hub.world.now
-            case .change, .move:
+            case .change, .move, .restart:
                 entry.changeAsked = hub.world.now
             }
             entries[HubChild(hub: hub.id, child: child)] = entry
@@ -73,7 +73,7 @@ struct DesiredChecker {
             switch work.sort {
             case .start: entry.looseStop
             case .stop: entry.looseStart
-            case .change, .move: max(entry.looseStart, entry.looseStop)
+            case .change, .move, .restart: max(entry.looseStart, entry.looseStop)
             }
         var last = max(entry.startAsked, entry.stopAsked)
         if work.sort.isChange { last = max(last, entry.changeAsked) }
@@ -93,6 +93,7 @@ struct DesiredChecker {
         switch answer.outcome {
         // A speculative start only asks where the child runs, and no user sees its answer.
         case .started where work.isSpeculative: break
+        case .started where work.sort == .restart: break  // It changes no entry.
         case .started(_, holders: 0):
             if !hub.mayBeUnregistered(answer.child) { hub.complain(.holders, "\(answer.child) has no holder (S8)") }
         case .started(_, let holders):
@@ -137,7 +138,7 @@ struct DesiredChecker {
         switch work.sort {
         case .start: entry.looseStart = time
         case .stop: entry.looseStop = time
-        case .change, .move: entry.looseChange = time
+        case .change, .move, .restart: entry.looseChange = time
         }
     }
 

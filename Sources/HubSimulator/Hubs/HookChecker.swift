@@ -35,10 +35,11 @@ struct HookChecker {
             }
             active[instance.child] = nil
         case .droppedAsStopped(let child): dropped.insert(child)
-        case .informed, .quarantined, .conflictResolved, .refusedStamp, .childMoved, .moveFailed, .memberChanged,
+        case .informed, .keepsFailing, .gaveUp, .conflictResolved, .refusedStamp, .childMoved, .moveFailed,
+            .memberChanged,
             .locked, .redistributed, .quorumChanged, .sizeChanged, .searched, .loadSeen, .undeclared, .traps, .erased,
             .signalled, .unregisteredExpected, .hashRangesUnanswered, .wakeRefused, .saving, .fitness, .votes,
-            .moveDeferred:
+            .moveDeferred, .stateDropped, .failingKind:
             break
         }
     }

@@ -94,15 +94,18 @@ extension HostedHub {
         wakeScheduler(number, after: 0)
     }
 
-    /// Plays the outside service: ends the attempt after a random time, with a random result. Meanwhile the
-    /// attempt makes checkpoints.
+    /// Plays the outside service: ends the attempt after a random time, with a random result. Meanwhile three of four
+    /// attempts make checkpoints. Only the others may ask to wait.
     private func begin(_ attempt: ActivityAttempt, of child: ChildID, in number: UInt64) {
         let key = CallChecker.state(in: attempt.send.call.arguments)
         world.note(call: key, self, "begins attempt \(attempt.number)")
         world.activities.begin(attempt, key, on: self)
         let away = ActivityReport.End.failed("\(attempt.stamp) is away")
-        let ends: [ActivityReport.End] = [.value([0]), .value([0]), .thrown([0], "declined"), away, away]
+        let progresses = (key + attempt.number) % 4 != 0
+        let busy = progresses ? away : .postponed("busy", until: wall.later(by: .milliseconds(200)))
+        let ends: [ActivityReport.End] = [.value([0]), .value([0]), .thrown([0], "declined"), away, busy]
         let result = storeChance.pick(ends)
+        if progresses || result == busy { world.activities.entries[key]?.excusable += 1 }
         if case .value = result { world.activities.entries[key]?.hasSucceeded = true }
         // Each activity is interrupted at most once, so that it ends within the ledger's timeout.
         let isInterrupted = !result.isFinal && key % 3 == 0 && world.activities.entries[key]?.wasInterrupted == false
@@ -110,6 +113,7 @@ extension HostedHub {
         let report = isInterrupted ? attempt.interruption : attempt.report(result)
         let longest: Time = .milliseconds(storeChance.pick([20, 20, 20, 200, 2_000]))
         let time = storeChance.within(0...longest)
+        guard progresses else { return later(.resumes { $0.end(attempt, report, of: child, in: number) }, after: time) }
         world.activities.progress[attempt.stamp] = AttemptProgress(
             attempt, deadline: .seconds(2), silence: nil, at: now)
         for share in 1...2 {

@@ -140,14 +140,17 @@ extension HostedHub {
     /// Returns where a call should go now. If no route is known, also asks to wake the process.
     private func routing(of key: UInt64, _ outgoing: OutgoingCall) -> Routing {
         guard let call = calls[key], feeds[call.child]?.subscription.awaitsStore != true else { return .noHost }
-        if let known = routes[call.child] { return known }
+        if let known = routes[call.child] {
+            return known == .noHost && isRefusedByDowntime(call) ? .unknownProcess : known
+        }
         let missed = MissedCall(
             outgoing, to: call.child, once: call.purpose?.once(call.number), isCast: false,
             calledAt: call.missedAt ?? now)
         calls[key]?.missedAt = missed.calledAt
         if let known = wakes?.routing(for: missed, routingFacts) { return known }
         if recentRoute(of: call.child) != nil { world.coverage.reach(.systemState(.staleRoute)) }
-        switch askToWake(call.child, mayStart: call.mayStart, calledAt: missed.calledAt, priority: call.priority) {
+        let mayStart = call.mayStart && missed.mayCreate
+        switch askToWake(call.child, mayStart: mayStart, calledAt: missed.calledAt, priority: call.priority) {
         case .wakes, .waits: return .noHost
         case .unknown:
             if call.doesExist { complain(.lookup, "\(call.child) has answered, and is said not to exist") }
@@ -232,7 +235,7 @@ extension HostedHub {
         if isLate(call) { complain(.endless, "call \(call.number) to \(call.child) ended a second late (L4)") }
         checkLiveness(of: call, end)
         if let purpose = call.purpose { return ended(call, purpose, end) }
-        if end != .answered, isOwedAnAnswer(call) {
+        if end != .answered, isOwedAnAnswer(call), end != .failed(.unknown) || !isRolledBack(call.child) {
             let failure = now < call.deadline ? "fails" : "passes its deadline"
             complain(.unserved, "call \(call.number) to \(call.child) \(failure), and processes only moved")
         }
@@ -249,8 +252,16 @@ extension HostedHub {
         guard world.calls.knows(call.child, of: self), case .desired(let kind, _, _, _)? = rows[call.child] else {
             return false
         }
-        // A rare kind may have no eligible host.
-        return Behaviour(kind) != .rare && !isOverloaded
+        // A rare kind may have no eligible host, and a tired one may be in its backoff.
+        return Behaviour(kind) != .rare && Behaviour(kind) != .tired && !isOverloaded
+    }
+
+    /// Whether a start of the child was taken back. That stops its instance from outside, also in the middle of a call.
+    private func isRolledBack(_ child: ChildID) -> Bool {
+        world.hubs(of: id).contains { hub in
+            let reason = hub.inspect { machine in machine.registry.peek(child).flatMap(machine.registry.stopReason) }
+            return if case .takenBack? = reason { true } else { false }
+        }
     }
 
     private func turnTime(of child: ChildID) -> Time { world.calls.turnTimes[HubChild(hub: id, child: child)] ?? 0 }

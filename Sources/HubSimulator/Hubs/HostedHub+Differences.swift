@@ -43,12 +43,14 @@ extension HostedHub {
         let isLast = instances[number]?.life.isHandingOver == true
         if isLast, world.meddler?.differenceBug != .keepsAtEnd { change(schedulerOf: number) { $0.endDifferences() } }
         guard let state = instances[number]?.snapshot(at: now) else { return nil }
-        guard copying.savesDifferences else { return state }
-        if state.run != nil {
-            world.coverage.reach(.systemState(.difference))
-            if isLast { complain(.erased, "the last state of instance \(number) has differences") }
+        guard instances[number]?.systemState?.isJournaled == false else { return state }
+        if copying.savesDifferences, state.run != nil { world.coverage.reach(.systemState(.difference)) }
+        if isLast, (try? FramedStateContents(state))?.needsCompaction(isJournaled: false, hasSecrets: false) == true {
+            complain(.erased, "the last state of instance \(number) has differences, or other removed data")
         }
-        if state.isJournal { wakeScheduler(number, after: 0) }
+        if instances[number]?.systemState?.writer.scheduler.differences.isOpen == true {
+            wakeScheduler(number, after: 0)
+        }
         return state
     }
 

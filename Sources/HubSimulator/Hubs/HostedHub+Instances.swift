@@ -145,6 +145,14 @@ extension HostedHub {
         world.troubled(until: world.now)
     }
 
+    /// Excuses the loss of a state that the hub kept between two instances, if a running instance would lose it too.
+    func excuseDroppedState(of child: ChildID) {
+        if isStopped(child) || settings.migration is ColdSwap || world.freshlyRestarted.contains(child) {
+            world.calls.beginsAnew(child, on: self)
+        }
+        if isDraining || isLeaving { leaveBehind(child) }
+    }
+
     private func isForgotten(by order: StopOrder, _ instance: SimulatedInstance) -> Bool {
         switch order.cause {
         case .stopped: true
@@ -153,7 +161,7 @@ extension HostedHub {
             world.isDivided(instance.id.child, of: id)
                 || !instance.checker.isSealed
                     && (settings.migration is ColdSwap || !settings.handovers.contains(instance.behaviour.kind))
-        case .superseded(nil), .shutdown: false
+        case .superseded(nil), .shutdown: order.dropsState
         }
     }
 

@@ -15,13 +15,16 @@ extension HostedHub {
     func post(_ event: InstanceEvent, to number: UInt64) {
         guard var instance = instances.removeValue(forKey: number) else { return }
         var facts = InstanceFacts(child: instance.id.child, shutdown: instance.order.child.shutdown)
+        facts.kind = instance.order.child.kind
         facts.handsOver = instance.behaviour.handsOver
+        facts.keepsStateAfterFailure = facts.handsOver
         facts.hasSystemState = instance.systemState != nil
         if facts.handsOver, hasCopies { facts.copies = .synchronous }
         let hasCode = !world.isRecommended && !instance.start.isStopped
         facts.isOwned = isOwned
         facts.hasBody = hasCode
         facts.terminates = hasCode
+        facts.hearsRole = hasCode && copying.hasReplicas
         let old = instance.id
         let wasHidden = instance.life.phase == .hidden
         let isPerforming = !instance.effects.isEmpty
@@ -103,7 +106,11 @@ extension HostedHub {
             refuseTimers(turns, of: number)
             for waiter in instances[number]?.take(turns) ?? [] { answer(waiter, .refusal(refusal), instance.id.epoch) }
         case .cancelTurns(let turns): cancel(turns, of: number)
-        case .cancelBody: later(.instance(number, .bodyEnded(failure: nil)), after: time(of: instance))
+        case .cancelBody:
+            // The slowest bodies take longer than a move holds calls for them.
+            let time = time(of: instance)
+            let isOverdue = time > .milliseconds(450) && instance.checker.isSealed && !instance.checker.isStopping
+            later(.instance(number, .bodyEnded(failure: nil)), after: isOverdue ? 3 * time : time)
         case .postponeStop: askToStop(number)
         case .renewed(let epoch):
             if instance.stream != nil { tell(.renewed(number, epoch)) }
@@ -113,6 +120,7 @@ extension HostedHub {
         case .stopping:
             if !world.isMortal(child) { world.calls.beginsAnew(child, on: self) }
             tell(.stopping(number))
+        case .failing: tell(.failing(number, changed: changed))
         case .copyLast(let state): tell(.took(number, state, changed: changed, isLast: true))
         case .begin(.label(let state), let id): ask(.label(number, id)) { .sealed(number, $0, state) }
         case .begin(.awaitCopies, let id):
@@ -144,7 +152,12 @@ extension HostedHub {
         case .exit: later(.ends(number, .normal), after: chance.within(0...(.seconds(3))))
         case .crash: later(.ends(number, .failed("crash")), after: chance.within(0...100_000))
         case .tired: later(.ends(number, .failed("tired")), after: chance.within(.milliseconds(50)...(.seconds(5))))
-        case .ok, .slow, .lazy, .fail, .flaky, .hang, .rare: break
+        case .picky: if seat == 2 { later(.ends(number, .failed("picky")), after: chance.within(0...100_000)) }
+        case .trap where child.begins(with: "t") && world.trapped.insert(child).inserted:
+            let trap = TrapEvent.trapped(child, instance.behaviour.kind, TrapSite(.starting, "roleChanged(to:)"))
+            later(.resumes { $0.post(.traps(trap)) }, after: .milliseconds(500))
+            later(.ends(number, .failed("trap")), after: .milliseconds(501))
+        case .ok, .slow, .lazy, .fail, .flaky, .hang, .rare, .trap: break
         }
         if world.isNew(child), !world.isClosing, chance.below(3) == 0 {
             later(.ends(number, .normal), after: chance.within(0...(chance.below(4) == 0 ? 1_000_000 : .seconds(12))))
@@ -165,7 +178,10 @@ extension HostedHub {
         var event = InstanceEvent.made(instance.start)
         var span = 0...Time(200_000)
         switch instance.behaviour {
-        case .ok, .lazy, .exit, .crash, .tired, .rare: break
+        case .tired where instance.order.cause == .restart && instance.start.state != nil && number % 8 == 0:
+            if !hasCopies { world.calls.beginsAnew(instance.id.child, on: self) }
+            event = .stateRefused("tired")
+        case .ok, .lazy, .exit, .crash, .tired, .rare, .picky, .trap: break
         case .slow: span = .milliseconds(100)...(.milliseconds(1_500))
         case .fail, .flaky:
             span = 0...(.milliseconds(5))
@@ -181,7 +197,7 @@ extension HostedHub {
     func ends(_ number: UInt64, _ reason: ExitReason) {
         guard let instance = instances[number], open[instance.id.child] == number else { return }
         if reason != .normal, instance.life.body != .runs { return later(.ends(number, reason), after: .seconds(1)) }
-        world.calls.beginsAnew(instance.id.child, on: self)
+        if reason == .normal || !instance.behaviour.handsOver { world.calls.beginsAnew(instance.id.child, on: self) }
         if case .failed(let why) = reason { post(.bodyEnded(failure: why), to: number) } else { askToStop(number) }
     }
 

@@ -48,6 +48,7 @@ extension HostedHub {
         guard isOwned, !isClosed(call.child) else { return answer(call.waiter, .refusal(.partitioned)) }
         var call = call
         call.waiter.deadline = call.deadline
+        if let due = instances[number]?.systemState?.writer.scheduler.dueTimers(at: wall) { admit(due, to: number) }
         let turn = resident.mintTurn()
         guard let admission = admit(turn, call, number), let epoch = instances[number]?.mailbox.epoch else { return }
         world.note(call: call.waiter.number, self, "to \(call.child) arrives at \(epoch): \(admission)")
@@ -99,7 +100,9 @@ extension HostedHub {
     func begin(_ turns: [Turn], _ number: UInt64) {
         for turn in turns {
             if let waiter = instances[number]?.waiters[turn.id] { run(turn.id, waiter, number) }
-            if instances[number]?.systemState?.waitingTimers[turn.id] != nil {
+            if instances[number]?.systemState.map({ $0.waitingTimers[turn.id] != nil || $0.dueTimers[turn.id] != nil })
+                == true
+            {
                 later(.resumes { $0.fireWaitingTimer(turn.id, in: number) }, after: 0)
             }
         }

@@ -30,7 +30,7 @@ extension HostedHub {
             return later(.resumes { $0.recallRegistry(mayBeSlow: false) }, after: storeChance.within(1...(.seconds(3))))
         }
         guard let (records, members) = store.recalled else { return }
-        post(.recalled(records, members: isShared ? [] : members))
+        post(.recalled(records, members: isShared ? [] : members, hasStates: store.durability.hasStates))
         world.desiredEntries.recalled(records, by: self)
     }
 

@@ -20,6 +20,7 @@ struct SimulatedSystemState {
     let savesDifferences: Bool
     var history: SimulatedHistory?
     var waitingTimers: [TurnID: SavedTimer] = [:]
+    var dueTimers: [TurnID: DueTimers] = [:]
 
     /// Replaces the system state by the one in a saved or handed-over state.
     mutating func take(_ handed: HandedState?) {
@@ -33,10 +34,10 @@ struct SimulatedSystemState {
     mutating func snapshot(of state: [UInt8], with mailbox: MailboxCopy, at now: Instant) -> HandedState? {
         let bytes = savesDifferences ? LargeState.bytes(of: CallChecker.state(in: state)) : state
         let wall = Int64(clamping: now.wallMilliseconds) * 1_000_000
-        let terms = FramedStateWriter.DifferenceTerms(for: bytes, secrets: [], at: wall)
+        let terms = FramedStateWriter.RunTerms(secrets: [], savesDifferences: savesDifferences, at: wall)
         var handed =
             try? writer.snapshot(with: mailbox, at: now)
-            ?? writer.snapshot(of: (1, bytes), with: mailbox, at: now, differences: terms)
+            ?? writer.snapshot(of: (1, bytes), with: mailbox, at: now, terms)
         handed?.history = history?.tail(after: CallChecker.state(in: state), at: now)
         return handed
     }
@@ -148,7 +149,7 @@ extension HostedHub {
         if case .forget = once {} else { noteCall(in: number, runs: runs) }
         guard runs else {
             world.coverage.reach(.systemState(verdict == .expired ? .expiredKey : .repetition))
-            return verdict != .expired
+            return verdict != .expired && verdict != .full
         }
         if case .forget = once { return true }
         world.once.willExecute(caller.number, on: instances[number]?.state ?? 0, in: self, isSend: once.awaitsCommit)
@@ -327,6 +328,7 @@ extension HostedHub {
     /// Tells the scheduler that these queued timers did not fire.
     func refuseTimers(_ turns: [TurnID], of number: UInt64) {
         for turn in turns {
+            instances[number]?.systemState?.dueTimers[turn] = nil
             guard let timer = instances[number]?.systemState?.waitingTimers.removeValue(forKey: turn) else { continue }
             change(schedulerOf: number) { $0.notFired(timer.name, at: now) }
             wakeScheduler(number, after: 0)
@@ -339,13 +341,32 @@ extension HostedHub {
         if let timer = instances[number]?.systemState?.waitingTimers.removeValue(forKey: turn) {
             run(timer, in: number)
         }
+        if var due = instances[number]?.systemState?.dueTimers.removeValue(forKey: turn), isOwned,
+            case let timer?? = change(schedulerOf: number, { $0.takeTimer(of: &due) })
+        {
+            run(admitted: timer, in: number)
+            if instances[number]?.systemState?.writer.scheduler.nextTimer(of: due) != nil {
+                admit(due, to: number, continues: true)
+            }
+        }
         finish(turn, of: number, for: nil)
     }
 
+    /// Starts or queues a turn for the timers that run before a call.
+    func admit(_ due: DueTimers, to number: UInt64, continues: Bool = false) {
+        let turn = resident.mintTurn()
+        guard let admission = instances[number]?.mailbox.admit(turn, for: due, continues: continues) else { return }
+        instances[number]?.systemState?.dueTimers[turn] = due
+        if admission == .run { later(.resumes { $0.fireWaitingTimer(turn, in: number) }, after: 0) }
+    }
+
     private func run(_ timer: SavedTimer, in number: UInt64) {
+        if change(schedulerOf: number, { $0.admit(timer: timer.name) }) == true { run(admitted: timer, in: number) }
+    }
+
+    private func run(admitted timer: SavedTimer, in number: UInt64) {
         var error: String?
         defer { change(schedulerOf: number) { $0.fired(timer, error: error, began: wall, at: wall) } }
-        guard instances[number]?.systemState?.writer.scheduler.admit(timer: timer.name) == true else { return }
         if timer.name == UpkeepChecker.reminder { return }
         if timer.name == SimulatedJobs.timer { return error = tick(number) }
         if instances[number]?.id.child.isSystem == true { return review(number) }

@@ -64,6 +64,7 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var rows: [ChildID: ReadRow.Content] = [:]
     /// Whether lookups reflect the members' registries.
     @exclusivity(unchecked) var isInformed = false
+    @exclusivity(unchecked) var failedHosts: [ChildID: FailedHost] = [:]
     @exclusivity(unchecked) var routes = KnownRoutes()
     /// Outgoing calls and their unanswered attempts.
     @exclusivity(unchecked) var calls: [UInt64: OngoingCall] = [:]
@@ -150,7 +151,7 @@ final class HostedHub: MachineHolder {
             isShared: isShared, keepsOrder: copying.storeWritesInOrder,
             sentinels: isShared ? WriteSentinels(bootID: seed) : nil)
         storeChance = Chance.disks.stream(of: seed)
-        side = SideChecker(world.plan.conditions.hubs.setup.partition)
+        side = SideChecker(world.plan.conditions.hubs.settings(of: 0).hub.partition)
         voter = SimulatedVoter(chance: Chance.sides.stream(of: seed))
         load = BatchLoad(nodes: world.plan.nodes)
         looksAtTimersFirst = world.meddler?.looksAtHubTimersFirst == true
@@ -309,8 +310,10 @@ extension HostedHub {
         switch note {
         case .informed(let isInformed): informed(isInformed)
         case .sizeChanged(let size): tell(.sizeChanged(size))
+        case .gaveUp(let child, _): later(.resumes { $0.restart(child) }, after: .seconds(6))
         case .searched(let number, let result): searched(number, result)
         case .erased(let stop): tell(.stopped([stop], isAwaited: true))
+        case .stateDropped(let child, _, _): excuseDroppedState(of: child)
         case .signalled(let child, let signal): change(feedOf: child) { [now] in $0.signalled(signal, at: now) }
         case .saving(let note): perform(note)
         case .fitness(let note): perform(note)
@@ -353,6 +356,7 @@ extension HostedHub {
         if hasCopies { showDurability(changed) }
         changed.takeAll { row in
             if case .gone = row.content { rows[row.child] = nil } else { rows[row.child] = row.content }
+            if row.failedOn != nil || !failedHosts.isEmpty { noteFailedHost(in: row) }
             if !hasCopies, world.plan.conditions.callers == 0 { return }
             routes.publish(row)
             if !feeds.isEmpty { showFeed(row) }

@@ -21,6 +21,8 @@ final class HubWorld {
     @exclusivity(unchecked) var isQuiet = false
     /// When each node was last seen to leave gracefully, by any other.
     var lastLeaves: [NodeName: Time] = [:]
+    /// The children that have had their trap.
+    var trapped: Set<ChildID> = []
     /// An operator has reset the cluster size.
     @exclusivity(unchecked) var areSidesSet = false
     /// Callers ask for nothing more.
@@ -28,6 +30,8 @@ final class HubWorld {
     /// Some wall clock jumps or is far off.
     let hasJumps: Bool
     private let areChildrenKept: Bool
+    /// The children whose unsaved state an operator has asked to discard.
+    var freshlyRestarted: Set<ChildID> = []
     /// Whether the run uses the recommended production setup: entities on a shared database.
     let isRecommended: Bool
     let hasStops: Bool

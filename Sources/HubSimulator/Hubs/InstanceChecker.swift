@@ -21,6 +21,7 @@ struct InstanceChecker {
     private var isHandedOver = false
     private var isLastStateTaken = false
     private var isPostponed = false
+    private var isToldPassive = false
     /// A postponed stop became due after a move had taken the state, which includes the stop request. This instance
     /// must stop only if the move fails.
     private var isStopLeftToTarget = false
@@ -76,7 +77,11 @@ struct InstanceChecker {
         case .snapshot: openSnapshots = max(0, openSnapshots - 1)
         case .startBody:
             expect(!isBodyRunning && phase == .serving && !life.isBodyBarred, "one body runs, while it serves")
+            expect(!isToldPassive, "a body starts only after its process was told that it is active")
             isBodyRunning = true
+        case .begin(.tellRole(let role), _):
+            expect(!isToldPassive || role == .active, "a process is told of each change of its role once")
+            isToldPassive = role == .passive
         case .reportStart, .report(.failed):
             expect(!isStartAnswered && !isEndReported, "a start is answered once, before its end (S13)")
             isStartAnswered = true

@@ -24,6 +24,13 @@ enum Behaviour: String, CaseIterable {
     case tired
     /// Every second node cannot run it.
     case rare
+    /// It fails right after it began, but only on the third node.
+    case picky
+    /// It traps once if its id begins with `t`. The node stays, like one that is slow to leave.
+    case trap
+
+    /// Those that seeds draw. The others are for scenarios.
+    static let drawn = allCases.filter { $0 != .picky && $0 != .trap }
 
     init(_ kind: ProcessKind) { self = Behaviour(rawValue: kind.rawValue) ?? .ok }
 
@@ -33,15 +40,15 @@ enum Behaviour: String, CaseIterable {
     var isSteady: Bool {
         switch self {
         case .ok, .slow, .lazy, .rare: true
-        case .fail, .flaky, .hang, .exit, .crash, .tired: false
+        case .fail, .flaky, .hang, .exit, .crash, .tired, .picky, .trap: false
         }
     }
 
     /// Whether it has a state that moves with it and can be saved.
     var handsOver: Bool {
         switch self {
-        case .ok, .slow, .lazy, .tired, .rare: true
-        case .fail, .flaky, .hang, .exit, .crash: false
+        case .ok, .slow, .lazy, .tired, .rare, .picky: true
+        case .fail, .flaky, .hang, .exit, .crash, .trap: false
         }
     }
 

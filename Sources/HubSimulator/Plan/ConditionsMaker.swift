@@ -23,6 +23,16 @@ enum ConditionsMaker {
             conditions.hubs.hasErasures = seed.isMultiple(of: 2)
             conditions.hubs.setup.allowsTransactions = !seed.isMultiple(of: 2)
         }
+        if profile == .defaults {
+            conditions.seeds = .all
+            conditions.hubs.store = .local
+            conditions.hubs.hubs = 1
+            conditions.hubs.isAuthoritySlow = false
+            conditions.hubs.setup.chosenPartition = nil
+            conditions.hubs.setup.formerMembersTime = .seconds(8)
+            // Several nodes fail at once, so their lost disks could take all copies of a state.
+            if Profile.defaults.base(of: seed) == .defaults { conditions.hubs.losesDisks = false }
+        }
         if profile == .differences {
             conditions.hubs.setup.savesDifferences = true
             conditions.hubs.setup.allowsTransactions = seed % 3 == 1
@@ -139,7 +149,6 @@ enum ConditionsMaker {
         conditions.copies = conditions.store == .none ? 2 : 1
         if conditions.store == .none { return }
         conditions.store = .local
-        conditions.setup.waitsForMissingMembers = true
         conditions.losesDisks = true
     }
 

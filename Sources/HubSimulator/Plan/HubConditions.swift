@@ -68,8 +68,10 @@ package struct HubConditions: Hashable, Sendable {
     package var limits = HubLimits()
     /// Whether every second node broadcasts regardless of the settings, as during a switch to gossip.
     package var isHalfPubSub = false
+    /// After how many failures the kinds that fail at once give up.
+    package var giveUpAfter: Int?
 
-    package init() {}
+    package init() { setup.partition = .divergence }
 
     /// The settings that a real node with this configuration would have, but for the ``limits``.
     func settings(of seat: Int) -> (hub: HubSettings, durability: DurabilitySettings) {
@@ -90,6 +92,10 @@ package struct HubConditions: Hashable, Sendable {
         if Behaviour(name).handsOver { kind.saving = .synchronous; kind.replication = .synchronous }
         kind.isEntity = hasEntities && !name.isSystem && [.ok, .slow, .lazy].contains(Behaviour(name))
         kind.startDeadline = limits.startDeadline
+        if [.crash, .flaky].contains(Behaviour(name)) {
+            kind.restarts = setup.restarts
+            kind.restarts?.giveUpAfter = giveUpAfter
+        }
         return kind
     }
 
@@ -151,6 +157,7 @@ enum HubConditionsMaker {
     private static func drawSettings(_ conditions: inout HubConditions, _ chance: inout SeededGenerator) {
         conditions.limits.startDeadline = .seconds(2)
         conditions.setup.restarts.longestWait = .seconds(8)
+        if conditions.batch == 12 { conditions.giveUpAfter = 4 }
         if conditions.isPlacementRecorded {
             conditions.setup.distribution = FirstByName(decidedBy: conditions.batch == 4 ? .everyNode : .leader)
         }

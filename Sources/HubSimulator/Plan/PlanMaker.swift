@@ -22,7 +22,7 @@ package struct PlanMaker {
         case cut, oneWay, isolation, halves, swizzle, ring, reject, sever, flaps
         case loss, doubling, delay, jump
         case drain, leave, twin, find, hubs
-        case relapse, shrink, newFirst
+        case relapse, shrink, newFirst, dwindle
         case minority, mute, stutter, halfHeal
 
         /// The patterns that a run without a profile mixes.
@@ -67,6 +67,7 @@ package struct PlanMaker {
             case .stores, .records, .stops:
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
+            case .defaults: [.isolation, .halves, .pause, .crashTogether, .coldStart, .leave, .dwindle, .dwindle]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
             case .overlaps, .recommended, .majority, .activities, .overload, .erasures, .releases, .transactions,
                 .transactionsInLoadSpikes, .upkeep, .differences:
@@ -164,7 +165,7 @@ package struct PlanMaker {
         case .delay: add(time, .delay(by: .milliseconds(Int64(chance.below(300))), for: within(1...5)))
         case .jump: add(time, .jump(someNode, byMilliseconds: chance.within(-3_600_000...3_600_000)))
         case .drain, .leave, .twin, .find, .hubs: drawOrders(trouble, at: time)
-        case .relapse, .shrink, .newFirst: drawPair(trouble, at: time)
+        case .relapse, .shrink, .newFirst, .dwindle: drawPair(trouble, at: time)
         case .minority, .mute, .stutter, .halfHeal: drawSplit(trouble, at: time)
         }
     }
@@ -376,6 +377,14 @@ extension PlanMaker {
         case .shrink:
             add(time, .leave(first, backAfter: within(10...12)))
             add(time + .seconds(2) + soon, .crash(second, backAfter: within(3...6)))
+        // The nodes leave one by one. The last goes on alone until it crashes, and comes back long after the others.
+        case .dwindle:
+            let end = time + .seconds(3 * Int64(plan.nodes))
+            for step in 1..<max(1, plan.nodes) {
+                let start = time + .seconds(3 * Int64(step - 1))
+                add(start, .leave((first + step) % plan.nodes, backAfter: end - start + within(1...4)))
+            }
+            add(end, .crash(first, backAfter: within(16...20)))
         // All leave, and one comes back long before the others.
         default:
             for node in 0..<plan.nodes {

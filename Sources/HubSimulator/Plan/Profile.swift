@@ -66,6 +66,10 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     case upkeep
     /// As `recommended`, `transactions` or `erasures`, with large states that are saved as differences.
     case differences
+    /// Directories, and no partition strategy is chosen. Half of the worlds are those of `stores`, `splits` and
+    /// `records`. In the others, any nodes crash or are cut off together, and the cluster dwindles to one node and comes
+    /// back without it.
+    case defaults
 
     /// The profile that supplies the faults and checks for this seed. Some profiles only add features to another.
     func base(of seed: UInt64) -> Profile {
@@ -73,13 +77,15 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
         case .overload, .erasures, .releases, .transactions, .transactionsInLoadSpikes, .upkeep, .differences:
             .recommended
         case .activities: seed.isMultiple(of: 2) ? .stops : .recommended
+        case .defaults: [.stores, .defaults, .splits, .defaults, .records, .defaults][Int(seed % 6)]
         default: self
         }
     }
 
     /// Whether children have synchronous copies, and the cluster gets time to recover between faults.
     var keepsState: Bool {
-        [.copies, .stores, .forks, .records, .splits, .overlaps, .stops, .entities].contains(self) || isProduction
+        [.copies, .stores, .forks, .records, .splits, .overlaps, .stops, .entities, .defaults].contains(self)
+            || isProduction
     }
 
     var isProduction: Bool { self == .recommended || self == .majority }

@@ -53,7 +53,7 @@ extension HubEffect: Described {
 
 extension HubNote: Described {
     package enum Kind: UInt8, CaseIterable, Sendable {
-        case informed, activated, deactivated, quarantined, conflictResolved, droppedAsStopped, childMoved, moveFailed
+        case informed, activated, deactivated, keepsFailing, conflictResolved, droppedAsStopped, childMoved, moveFailed
         case memberChanged, locked, redistributed, quorumChanged, sizeChanged, searched
     }
 
@@ -62,7 +62,8 @@ extension HubNote: Described {
         case .informed(let isInformed): (.informed, isInformed ? "informed" : "not informed any more")
         case .activated(let instance, _, let cause): (.activated, "activated \(instance), \(cause)")
         case .deactivated(let instance, let reason): (.deactivated, "deactivated \(instance), \(reason.kind)")
-        case .quarantined(let child, let failures): (.quarantined, "quarantined \(child) after \(failures)")
+        case .keepsFailing(let child, let failures): (.keepsFailing, "failing \(child) after \(failures)")
+        case .gaveUp(let child, let failures): (.keepsFailing, "\(child) gave up after \(failures)")
         case .conflictResolved(let child, let kept, let ended):
             (.conflictResolved, "conflict of \(child): \(kept) stays, \(ended) ends")
         case .droppedAsStopped(let child): (.droppedAsStopped, "dropped \(child) as stopped")
@@ -78,11 +79,13 @@ extension HubNote: Described {
         case .redistributed(let child, let node): (.redistributed, "\(child) goes to \(node)")
         case .quorumChanged(let hasQuorum, let members, let size):
             (.quorumChanged, "\(hasQuorum ? "quorum" : "no quorum"), \(members) of \(size)")
+        case .stateDropped(let child, _, _): (nil, "the kept state of \(child) is dropped")
         case .erased(let stop): (nil, "erase \(stop.child) up to \(stop.stamp)")
         case .signalled(let child, let signal): (nil, "the readers of \(child) hear \(reflecting: signal)")
         // No simulated hub has a configuration that changes.
         case .undeclared(let child): (nil, "nobody declares \(child) any more")
-        // No simulated process traps.
+        // Seeds need not have a kind that fails on one node, and none traps.
+        case .failingKind(let note): (nil, "kind: \(reflecting: note)")
         case .traps: (nil, "traps")
         case .sizeChanged(let size): (.sizeChanged, "the cluster has \(size)")
         case .unregisteredExpected: (.searched, "members may run unlisted children")

@@ -37,8 +37,9 @@ extension HubEvent: Described {
             (.stopAsked, "stop \(isFinished ? "finished" : "unfinished"): \(instance)")
         case .searchAsked(let number, let child):
             (.searchAsked, "search \(number) for \(child?.rawValue ?? "a majority")")
-        case .recalled(let records, let members): (.recalled, records.line(knowing: members))
+        case .recalled(let records, let members, _): (.recalled, records.line(knowing: members))
         case .timePassed: (.timePassed, "time passed")
+        case .clockAdvances, .clockAdvanced: (.timePassed, "a test's clock advances")
         case .workContinued: (.workContinued, "goes on")
         case .startAsked(let id, let children, let options):
             (.startAsked, "asked \(id.number): start \(children, each: { $0.line() }), \(options: options)")
@@ -46,7 +47,7 @@ extension HubEvent: Described {
             (.stopAsked, "asked \(id.number): stop \(children), in \(span: options.deadline)")
         case .changeAsked(let id, let child, let metadata, let tags, let deadline):
             (.changeAsked, "asked \(id.number): change \(child)\(hashed: metadata, tags)\(hashed: deadline)")
-        case .restartAsked(let id, let child, let deadline):
+        case .restartAsked(let id, let child, _, let deadline):
             (.changeAsked, "asked \(id.number): restart \(child)\(hashed: deadline)")
         case .instancesStarted(let instances, _): (.instancesStarted, "started: \(instances)")
         case .instancesMade(let instances): (.instancesMade, "made: \(instances)")
@@ -61,6 +62,8 @@ extension HubEvent: Described {
             (.instanceSealed, "sealed: \(instance), version \(state.version)")
         case .instanceNotSealed(let instance, let why):
             (.instanceNotSealed, "not sealed: \(instance), \(reflecting: why)")
+        case .stateKept(let instance, let state, _): (.instanceSealed, "kept: \(instance), version \(state.version)")
+        case .stateRefused(let instance): (.instanceFailed, "refused its state: \(instance)")
         case .stateTaken(let instance): (.stateTaken, "took its state: \(instance)")
         case .instancesPassivated(let instances, let busy): (.instanceSlept, "dozing: \(instances); busy: \(busy)")
         case .turnsCounted(let instance, let turns): (.turnsCounted, "counted: \(instance), \(turns)")

@@ -31,7 +31,8 @@ extension HubMessage: Described {
                     "a cluster of \(news.size)\(news.hasBegun ? "" : ", not begun"), lost \(news.lost.map(\.name).words)"
                 )
             )
-        // No simulated process traps.
+        // Only scenarios have kinds that fail on one node, or trap.
+        case .kinds(let message): (nil, .shown("kinds: \(String(reflecting: message))"))
         case .traps(let news): (nil, .shown("\(news.traps.count) traps"))
         // No strategy of a simulated hub looks at load.
         case .load(let load): (nil, .shown("load \(load)"))

@@ -45,6 +45,8 @@ final class LinkHandler: ChannelInboundHandler {
         /// Counts an accepted connection until it is admitted or closed.
         var unfinished: UnfinishedCount?
         var host: any LinkHost
+        /// The user id that a peer without TLS must have.
+        var account = SocketOwner.ownAccount
     }
 
     let id: LinkID
@@ -54,6 +56,7 @@ final class LinkHandler: ChannelInboundHandler {
     let ownCertificate: NIOSSLCertificate?
     var remote: RemoteEnd
     var handshake: Handshake
+    private let account: UInt32
     private var isConnected = false
 
     // Properties used for every frame skip runtime exclusivity checks, whose memory accesses add call latency. This is
@@ -103,6 +106,7 @@ final class LinkHandler: ChannelInboundHandler {
         queue = parts.queue
         unfinished = parts.unfinished
         host = parts.host
+        account = parts.account
     }
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
@@ -118,11 +122,16 @@ final class LinkHandler: ChannelInboundHandler {
         deadline = context.eventLoop.assumeIsolated().scheduleTask(in: .init(limits.handshakeTime)) {
             self.end(.late, telling: .late)
         }
-        if tls == nil {
-            guard context.channel.remoteAddress?.isLoopback == true else { return end(.notLoopback) }
-            established(certificateNames: nil)
-        }
+        if let refusal = refusal(ofPeerOn: context.channel, isDialed: id.isDialed) { return end(refusal) }
+        if tls == nil { established(certificateNames: nil) }
         context.fireChannelActive()
+    }
+
+    /// Why a node without TLS does not trust the other end of a connection; `nil` if it does, or has TLS.
+    func refusal(ofPeerOn channel: any Channel, isDialed: Bool) -> LinkLoss? {
+        guard tls == nil else { return nil }
+        guard channel.remoteAddress?.isLoopback == true else { return .notLoopback }
+        return SocketOwner.refusal(of: channel, isDialed: isDialed, trusting: account)
     }
 
     func channelInactive(context: ChannelHandlerContext) {

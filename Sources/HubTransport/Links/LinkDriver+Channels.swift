@@ -29,7 +29,13 @@ extension LinkDriver {
     func splice(_ handle: LinkHandle, to address: PeerAddress) {
         connect(to: address, on: handle.loop) { _ in }.hop(to: handle.loop).whenComplete { result in
             switch result {
-            case .success(let onward): handle.handler.value.splice(with: onward)
+            case .success(let onward):
+                // The dialer sees only this node's account, so check the destination's here.
+                guard let refusal = handle.handler.value.refusal(ofPeerOn: onward, isDialed: true) else {
+                    return handle.handler.value.splice(with: onward)
+                }
+                onward.close(promise: nil)
+                handle.handler.value.end(refusal)
             case .failure(let error): handle.handler.value.end(LinkLoss(dialing: error))
             }
         }
@@ -114,7 +120,7 @@ extension LinkDriver {
                 id: id, handshake: Handshake(identity: identity, side: side), lane: side.lane,
                 remote: remote, limits: settings.limits, tls: tls, ownCertificate: trust?.own,
                 queue: OutboundQueue(limit: settings.limits.outboundBytes),
-                unfinished: side == .listener ? unfinished : nil, host: self))
+                unfinished: side == .listener ? unfinished : nil, host: self, account: settings.account))
         try pipeline.addHandler(handler)
         register(LinkHandle(loop: channel.eventLoop, handler: NIOLoopBound(handler, eventLoop: channel.eventLoop)), id)
     }

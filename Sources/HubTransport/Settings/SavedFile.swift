@@ -8,7 +8,7 @@
     internal import Darwin
 #endif
 
-/// A text file in UTF-8 or UTF-16, with or without a byte-order mark.
+/// The bytes of a file, which may be a pipe.
 package struct SavedFile: Sendable {
     package let bytes: [UInt8]
 
@@ -25,30 +25,6 @@ package struct SavedFile: Sendable {
             bytes += chunk.prefix(count)
         }
         self.init(bytes: bytes)
-    }
-
-    /// The text without its byte-order mark; `nil` if the bytes are not valid in these encodings.
-    package var text: String? {
-        switch (bytes.first, bytes.dropFirst().first) {
-        case (0xFF, 0xFE): utf16(from: 2, isLittle: true)
-        case (0xFE, 0xFF): utf16(from: 2, isLittle: false)
-        // No mark: these files start with ASCII, so the position of the zero byte gives the byte order.
-        case (0, .some(1...)): utf16(from: 0, isLittle: false)
-        case (.some(1...), 0): utf16(from: 0, isLittle: true)
-        default: String(validating: bytes.dropFirst(bytes.starts(with: Self.mark) ? 3 : 0), as: UTF8.self)
-        }
-    }
-
-    private static let mark: [UInt8] = [0xEF, 0xBB, 0xBF]
-
-    private func utf16(from start: Int, isLittle: Bool) -> String? {
-        guard bytes.count.isMultiple(of: 2) else { return nil }
-        let words = stride(from: start, to: bytes.count, by: 2).map { place in
-            let first = UInt16(bytes[place])
-            let second = UInt16(bytes[place + 1])
-            return isLittle ? second << 8 | first : first << 8 | second
-        }
-        return String(validating: words, as: UTF16.self)
     }
 }
 

@@ -12,8 +12,9 @@ package struct TransportSettings: Sendable {
     package var advertised: PeerAddress?
     /// Addresses that may lead to other nodes.
     package var seeds: [PeerAddress] = []
-    /// The certificates for TLS. Without them, both ends of every connection must be on loopback.
+    /// The certificates for TLS. Without them, both ends of every connection must be on loopback, and belong to `account`.
     package var tls: TLSFiles?
+    var account = SocketOwner.ownAccount
     /// Whether startup fails if peers would reject this node's certificate.
     package var checksOwnCertificate = true
     package var limits = LinkLimits()

@@ -27,8 +27,10 @@ struct TrustFile {
         }
         bytes = file.bytes
         // Text outside the PEM blocks may be in any encoding.
-        let lines = (file.text ?? String(decoding: bytes, as: UTF8.self)).split(whereSeparator: \.isNewline)
-            .map { $0.trimmingCharacters(in: .whitespaces) }
+        let lines = (TextDecoder.text(of: bytes) ?? String(decoding: bytes, as: UTF8.self)).split(
+            whereSeparator: \.isNewline
+        )
+        .map { $0.trimmingCharacters(in: .whitespaces) }
         text = lines.joined(separator: "\n") + "\n"
         labels = lines.compactMap { line in
             guard line.hasPrefix("-----BEGIN "), line.hasSuffix("-----") else { return nil }

@@ -11,6 +11,7 @@ package enum HistoryLimits {
     package static let entityBytes = 64 << 20
     /// A segment ends at this many entries, or when the entries are larger than both `bytes` and its first state.
     package static let segment = (entries: 256, bytes: 32 << 10)
+    /// What an entry counts beyond its value, in any store. PostgreSQL takes about 550 bytes if the key is a UUID.
     static let entryOverhead = 96
     /// While this many records or bytes wait for the store, further calls join the last entry.
     static let unsaved = (records: 8, bytes: 1 << 20)

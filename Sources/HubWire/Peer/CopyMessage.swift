@@ -50,9 +50,11 @@ extension CopyMessage {
                 try writer.names(kinds)
                 var field = ByteWriter()
                 try field.roster(roster)
-                // The two lists are optional and positional, so the first must be written if the second is.
-                if !roster.evacuated.isEmpty || !roster.writeCounts.isEmpty { try field.ids(roster.evacuated) }
-                if !roster.writeCounts.isEmpty { try field.writeCounts(roster.writeCounts) }
+                // The last parts are optional and positional, so each must be written if a later one is.
+                let hasCounts = !roster.writeCounts.isEmpty || roster.share != .complete
+                if !roster.evacuated.isEmpty || hasCounts { try field.ids(roster.evacuated) }
+                if hasCounts { try field.writeCounts(roster.writeCounts) }
+                if roster.share != .complete { field.u8(roster.share.rawValue) }
                 writer.extensionField(Self.extraField, field.bytes)
             case .state(let child, let copy):
                 // A state that is only the new end of a journal has a tag of its own.
@@ -144,6 +146,7 @@ extension CopyMessage {
             var roster = try field.roster()
             if !field.isAtEnd { roster.evacuated = try field.ids() }
             if !field.isAtEnd { roster.writeCounts = try field.writeCounts() }
+            if !field.isAtEnd { roster.share = RosterNews.Share(rawValue: try field.u8()) ?? .complete }
             self = .keeps(kinds, asks: asks, roster: roster)
         case .state, .journalChanges:
             let child: ChildID = try fields.name()

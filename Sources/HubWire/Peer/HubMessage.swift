@@ -27,6 +27,8 @@ private enum Tag: UInt8 {
     case signals = 16
     case fitness = 17
     case votes = 18
+    case failingKinds = 19
+    case steadyKinds = 20
 }
 
 extension HubMessage {
@@ -45,10 +47,10 @@ extension HubMessage {
             case .move(let message):
                 writer.u8(Tag.move.rawValue)
                 try message.encode(into: &writer)
-            case .lacking(let kinds):
-                writer.u8(Tag.lacking.rawValue)
-                try writer.rowCount(kinds.count)
-                try writer.names(kinds)
+            case .lacking(let kinds): try Self.encode(.lacking, [kinds], into: &writer)
+            case .kinds(.failing(let asked, let lacked)):
+                try Self.encode(.failingKinds, [asked, lacked], into: &writer)
+            case .kinds(.steady(let kinds)): try Self.encode(.steadyKinds, [kinds], into: &writer)
             case .cluster(let news):
                 writer.u8(Tag.cluster.rawValue)
                 try news.encode(into: &writer)
@@ -103,6 +105,14 @@ extension HubMessage {
         }
     }
 
+    private static func encode(_ tag: Tag, _ lists: [[ProcessKind]], into writer: inout ByteWriter) throws(WireFault) {
+        writer.u8(tag.rawValue)
+        for kinds in lists {
+            try writer.rowCount(kinds.count)
+            try writer.names(kinds)
+        }
+    }
+
     private static func encode(_ signals: [WakeSignal], into writer: inout ByteWriter) throws(WireFault) {
         try writer.rowCount(signals.count)
         try writer.names(signals.map(\.child))
@@ -138,6 +148,10 @@ extension HubMessage {
             guard let message = try MoveMessage(from: &fields) else { return nil }
             return .move(message)
         case .lacking: return .lacking(try fields.names(try fields.rowCount()))
+        case .failingKinds:
+            let asked: [ProcessKind] = try fields.names(try fields.rowCount())
+            return .kinds(.failing(asked: asked, lacked: try fields.names(try fields.rowCount())))
+        case .steadyKinds: return .kinds(.steady(try fields.names(try fields.rowCount())))
         case .cluster: return .cluster(try ClusterNews(from: &fields))
         case .load: return .load(Double(bitPattern: try fields.u64()))
         case .declares: return .declares(try fields.names(try fields.rowCount()))

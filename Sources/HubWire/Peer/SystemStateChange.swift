@@ -158,11 +158,12 @@ extension ByteWriter {
         case .sendFailed(let receiver, let failures, let abandoned, let count):
             try self.receiver(receiver)
             self.failures(failures, abandoned: abandoned)
-            guard count != 1 || failures.flags != 0 || failures.isPostponed else { return }
+            let lastFlags = failures.progressFlags | (failures.isPostponed ? 1 : 0)
+            guard count != 1 || failures.flags != 0 || lastFlags != 0 else { return }
             varint(UInt64(count))
-            if failures.flags != 0 || failures.isPostponed { u8(failures.flags) }
+            if failures.flags != 0 || lastFlags != 0 { u8(failures.flags) }
             activityFields(of: failures)
-            if failures.isPostponed { u8(1) }
+            lastFields(of: failures, flags: lastFlags)
         case .sendRemoved(let receiver): try self.receiver(receiver)
         case .sendEnded(let ended):
             sendID(ended.id)
@@ -199,7 +200,8 @@ extension ByteWriter {
         let parts = [send.then != nil, send.sender != nil, send.isUntried, send.deadline != nil, send.firstID != nil]
         for (bit, isSet) in parts.enumerated() where isSet { flags |= 1 << bit }
         let values = send.call.storedValues
-        let lastFlags: UInt8 = (send.isUrgent ? 1 : 0) | (send.failures.isPostponed ? 2 : 0)
+        let lastFlags: UInt8 =
+            (send.isUrgent ? 1 : 0) | (send.failures.isPostponed ? 2 : 0) | send.failures.progressFlags
         let hasTail = !values.isEmpty || lastFlags != 0
         guard flags != 0 || hasTail else { return }
         u8(flags)
@@ -212,18 +214,25 @@ extension ByteWriter {
         if let firstID = send.firstID { sendID(firstID) }
         activityFields(of: send.failures)
         if hasTail { prefixed(values) }
-        if lastFlags != 0 { u8(lastFlags) }
+        lastFields(of: send.failures, flags: lastFlags)
+    }
+
+    private mutating func lastFields(of failures: Failures, flags: UInt8) {
+        if flags != 0 { u8(flags) }
+        if failures.beforeProgress > 0 { varint(UInt64(failures.beforeProgress)) }
     }
 
     private mutating func activityFields(of failures: Failures) {
         if let attempt = failures.attempt { stamp(attempt) }
-        if failures.interrupted > 0 { varint(UInt64(failures.interrupted)) }
+        if failures.excused > 0 { varint(UInt64(failures.excused)) }
     }
 }
 
 extension Failures {
-    /// The upper three bits of a flags byte: an activity has an attempt in flight, is cancelled, or was interrupted.
-    fileprivate var flags: UInt8 { (attempt == nil ? 0 : 32) | (isCancelled ? 64 : 0) | (interrupted > 0 ? 128 : 0) }
+    /// The upper three bits of a flags byte: an activity has an attempt in flight, is cancelled, or had excused ones.
+    fileprivate var flags: UInt8 { (attempt == nil ? 0 : 32) | (isCancelled ? 64 : 0) | (excused > 0 ? 128 : 0) }
+    /// Two bits of the last byte of flags.
+    fileprivate var progressFlags: UInt8 { (hasProgressed ? 4 : 0) | (beforeProgress > 0 ? 8 : 0) }
 }
 
 extension SystemStateChange {
@@ -332,7 +341,15 @@ extension ByteReader {
     private mutating func complete(_ failures: inout Failures, by flags: UInt8) throws(WireFault) {
         if flags & 32 != 0 { failures.attempt = try stamp() }
         failures.isCancelled = flags & 64 != 0
-        if flags & 128 != 0 { failures.interrupted = try number() }
+        if flags & 128 != 0 { failures.excused = try number() }
+    }
+
+    /// Reads the last byte of flags and the fields after it into `failures`, and returns that byte.
+    private mutating func lastFields(of failures: inout Failures) throws(WireFault) -> UInt8 {
+        let flags = try lastByte()
+        failures.hasProgressed = flags & 4 != 0
+        if flags & 8 != 0 { failures.beforeProgress = try number() }
+        return flags
     }
 
     /// Reads one change.
@@ -377,7 +394,7 @@ extension ByteReader {
             if flags & 16 != 0 { send.firstID = try sendID() }
             try complete(&send.failures, by: flags)
             if !isAtEnd { send.call.read(storedValues: try prefixed()) }
-            let lastFlags = try lastByte()
+            let lastFlags = try lastFields(of: &send.failures)
             send.isUrgent = lastFlags & 1 != 0
             send.failures.isPostponed = lastFlags & 2 != 0
             return .send(send)
@@ -386,7 +403,8 @@ extension ByteReader {
             var (failures, abandoned) = try failures()
             let count = isAtEnd ? 1 : try number()
             try complete(&failures, by: try lastByte())
-            failures.isPostponed = try lastByte() & 1 != 0
+            let lastFlags = try lastFields(of: &failures)
+            failures.isPostponed = lastFlags & 1 != 0
             return .sendFailed(receiver, failures, abandoned: abandoned, count: count)
         case .sendRemoved: return .sendRemoved(try receiver())
         case .sendEnded:

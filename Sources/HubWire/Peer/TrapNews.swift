@@ -5,6 +5,8 @@ internal import HubCore
 // The wire and store format of traps. Members share them, so that all can keep that code from running again. A trap is
 // *forgiven* once it no longer counts against its process (`child`), or against all processes of its kind.
 
+private let ruleField: UInt64 = 1
+
 extension TrapNews {
     func encode(into writer: inout ByteWriter) throws(WireFault) {
         writer.u64(release.number)
@@ -30,6 +32,11 @@ extension ByteWriter {
                 writer.u64(trap.release.number)
                 writer.stamp(trap.stamp)
                 writer.u8((trap.isForgiven ? 1 : 0) | (trap.isForgivenForKind ? 2 : 0))
+                guard let rule = trap.rule else { return }
+                try writer.extensionField(ruleField) { writer throws(WireFault) in
+                    writer.varint(UInt64(clamping: rule.threshold))
+                    writer.varint(UInt64(clamping: rule.wait.wholeNanoseconds / 1_000_000))
+                }
             }
         }
     }
@@ -47,6 +54,11 @@ extension ByteReader {
             let flags = try fields.u8()
             trap.isForgiven = flags & 1 != 0
             trap.isForgivenForKind = flags & 2 != 0
+            if var rule = try fields.extensionField(ruleField) {
+                trap.rule = TrapRule(
+                    threshold: Int(clamping: try rule.varint()), wait: .milliseconds(Int64(clamping: try rule.varint()))
+                )
+            }
             try fields.skipExtensionFields()
             traps.append(trap)
         }

@@ -472,12 +472,13 @@ extension StorePlan {
                 self[child]?.position = nil
             }
         }
-        // Without chunks to build on, differences would only make the row larger.
-        if runs.isEmpty { head.state = try head.state.withoutDifferences() }
+        // Without chunks to build on, earlier frames would only make the row larger.
+        if runs.isEmpty { head.state = try head.state.compacted() }
         let history = head.state.takeUnsavedHistory()
         let isNewFormat = !runs.isEmpty || (isShared && copy.state.isFramed)
         let value = try StoredForm.bytes(of: head, givenAt: now, after: isNewFormat ? runs : nil)
         var row = TransactionRow(child, version: copy.version, value: value)
+        row.ownBytes = copy.state.ownBytes
         row.fields = copy.state.fields
         row.history = history
         row.due = StoredForm.timerEntry(for: copy, of: child)?.keptInSight(at: now).time

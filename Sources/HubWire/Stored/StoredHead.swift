@@ -14,12 +14,12 @@ package struct JournalRun: Equatable, Sendable {
 
     package static func start(of child: ChildID) -> String { StoredForm.short(child.rawValue) + "\t" }
 
-    /// The child of a chunk; `nil` if its id is too long for the chunk's name.
-    package static func child(ofChunk name: ChildID) -> ChildID? {
-        guard let end = name.rawValue.utf8.lastIndex(of: UInt8(ascii: "\t")), !name.rawValue.utf8.contains(1) else {
-            return nil
-        }
-        return ChildID(String(decoding: name.rawValue.utf8[..<end], as: UTF8.self))
+    /// The id of a chunk's child, or only the beginning of a long one.
+    package static func child(ofChunk name: ChildID) -> (id: String, isCut: Bool) {
+        let bytes = name.rawValue.utf8
+        let cut = bytes.firstIndex(of: 1)
+        let end = cut ?? bytes.lastIndex(of: UInt8(ascii: "\t")) ?? bytes.endIndex
+        return (String(decoding: bytes[..<end], as: UTF8.self), cut != nil)
     }
 
     /// Returns the version below which a chunk is old enough to delete if its child has no stored state.
@@ -37,7 +37,7 @@ package struct JournalRun: Equatable, Sendable {
 
     func prefix(of child: ChildID) -> String { Self.start(of: child, at: epoch) + StoredForm.hex(tag) }
 
-    func chunks(_ range: Range<Int>, of child: ChildID) -> [ChildID] {
+    package func chunks(_ range: Range<Int>, of child: ChildID) -> [ChildID] {
         let prefix = prefix(of: child)
         return range.map { ChildID(prefix + StoredForm.hex(UInt64($0), digits: 6)) }
     }

@@ -88,15 +88,20 @@ extension StoredForm {
         return TimerIndexEntry(child, time: TimerIndexEntry.time(of: due), version: copy.version)
     }
 
+    /// ProcessHub 1.6 takes a search of this format for none, and writes one of its own. So the return from a rollback
+    /// starts a new search.
+    private static let searchFormat: UInt8 = 2
+
     /// The store keeps the search that began last, as far as any node has taken it.
     package static func write(_ search: TimerEntrySearch) -> StoreWrite {
         let version = hex(UInt64(clamping: search.began)) + hex(search.pages)
         let last = search.last?.rawValue ?? ""
-        return StoreWrite(.hub(timerEntrySearchKey), version: Array(version.utf8), value: [1] + Array(last.utf8))
+        return StoreWrite(
+            .hub(timerEntrySearchKey), version: Array(version.utf8), value: [searchFormat] + Array(last.utf8))
     }
 
     package static func timerEntrySearch(in record: StoredState) -> TimerEntrySearch? {
-        guard let began = time(in: record), record.value.first == 1,
+        guard let began = time(in: record), record.value.first == searchFormat,
             let pages = UInt64(String(decoding: record.version.dropFirst(16), as: UTF8.self), radix: 16)
         else { return nil }
         let last = String(decoding: record.value.dropFirst(), as: UTF8.self)
@@ -140,7 +145,7 @@ extension StoredForm {
         case .noteSleepers: return sleepers
         case .saveAside(let id, var copy?):
             // A damaged state is kept as it is.
-            copy.state = (try? copy.state.withoutDifferences()) ?? copy.state
+            copy.state = (try? copy.state.compacted()) ?? copy.state
             return StoreWrite(.aside(id), version: [1], value: try bytes(of: copy, at: now), ticket: ticket)
         case .saveAside(let id, nil): return StoreWrite(.aside(id), version: [2], value: [], ticket: ticket)
         case .loadStates, .loadFence, .listStates, .loadVersions, .compare, .adopt, .loadAside: return nil

@@ -19,6 +19,14 @@ package enum FramedStateForm {
             mailbox: mailbox)
     }
 
+    /// A framed state of one frame, with a process's own state and its system state.
+    static func make(
+        of own: FramedStateContents.Encoded, isUnchanged: Bool, _ systemState: SystemState, mailbox: MailboxCopy
+    ) throws(WireFault) -> HandedState {
+        let states = (isUnchanged ? [HandedState.blankBytes] : []) + [own.bytes]
+        return try make(of: states.map { .state(version: own.version, $0) } + systemState.asChanges, mailbox: mailbox)
+    }
+
     /// Encodes one frame. `hash` is the previous frame's, and `prefix` goes before the frame without being hashed.
     package static func frame(of changes: [SystemStateChange], after hash: UInt64, prefix: [UInt8] = [])
         throws(WireFault)
@@ -94,6 +102,8 @@ package struct FramedStateContents: Sendable {
     package private(set) var isUnchanged = false
     /// Whether the bytes hold differences, and so earlier states. `state` has them applied.
     package private(set) var hasDifferences = false
+    /// Whether the bytes hold earlier states, or parts of the system state that are gone.
+    private var holdsRemovedData = false
 
     /// - Parameter position: if the state contains this position, only what follows it is decoded.
     package init(_ handed: HandedState, after position: JournalPosition? = nil) throws(WireFault) {
@@ -108,9 +118,13 @@ package struct FramedStateContents: Sendable {
         var followsBlank = false
         var differences: [[UInt8]] = []
         var lastHash: UInt64?
+        var hasState = isAppended
+        var holdsRemovedData = false
         try FramedStateForm.read(handed, after: isAppended ? position : nil) { change in
+            if hasState, change.removesData { holdsRemovedData = true }
             switch change {
             case .state(let version, let bytes):
+                hasState = hasState || bytes != HandedState.blankBytes
                 followsBlank = state?.bytes == HandedState.blankBytes
                 state = (version, bytes)
                 changes = []
@@ -138,7 +152,14 @@ package struct FramedStateContents: Sendable {
         self.state = state
         self.changes = changes
         self.rest = rest
+        self.holdsRemovedData = holdsRemovedData
         isUnchanged = followsBlank && changes.isEmpty
+    }
+
+    /// Whether the state must be written anew before its process may sleep. That is so if it holds removed data, unless
+    /// its kind keeps a journal and has no secrets.
+    package func needsCompaction(isJournaled: Bool, hasSecrets: Bool) -> Bool {
+        holdsRemovedData && (hasSecrets || !isJournaled)
     }
 
     package var systemState: SystemState { rest.reduce(into: SystemState()) { $0.apply($1) } }
@@ -152,15 +173,18 @@ extension HandedState {
         return systemState
     }
 
-    /// The same state as one frame if it has differences. A copy that is kept for long needs that: it then holds no
-    /// removed data, and ProcessHub 1.5 can read it.
-    package func withoutDifferences() throws(WireFault) -> HandedState {
-        guard isJournal, case let contents = try FramedStateContents(self), contents.hasDifferences,
-            let own = contents.state
+    /// The same state as one frame, so that it holds no removed data. A copy that is kept for long needs that.
+    ///
+    /// - Parameter applied: the state that a journal of changes leads to. Without it, such a journal stays as it is.
+    package func compacted(applied: FramedStateContents.Encoded? = nil) throws(WireFault) -> HandedState {
+        guard isFramed, byteCount > FramedStateForm.baseBytes(of: self),
+            case let contents = try FramedStateContents(self),
+            let own = contents.changes.isEmpty ? contents.state : applied
         else { return self }
         var whole = self
-        let changes = [.state(version: own.version, own.bytes)] + contents.systemState.asChanges
-        whole.content = try FramedStateForm.make(of: changes, mailbox: mailbox).bytes
+        whole.content = try FramedStateForm.make(
+            of: own, isUnchanged: contents.isUnchanged, contents.systemState, mailbox: mailbox
+        ).bytes
         whole.isJournal = false
         return whole
     }

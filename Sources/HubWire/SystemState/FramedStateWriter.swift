@@ -6,20 +6,26 @@ package import HubCore
 ///
 /// A snapshot is a *framed state*, an append-only log (see ``FramedStateForm``). The writer keeps the last snapshot as
 /// its `journal`, and decides whether the next one appends to it, or compacts it by writing the whole state anew.
-/// Appending is cheaper, because replicas and stores then need only the new end. In a ``DifferenceRun``, a changed state
-/// is appended as its difference from the last one.
+/// Appending is cheaper, because replicas and stores then need only the new end. But it keeps what the process has
+/// removed, such as its earlier state or a delivered send, so that needs a ``DifferenceRun``, which soon ends.
 package struct FramedStateWriter: Sendable {
-    /// What a snapshot needs in order to save a difference.
-    package struct DifferenceTerms: Sendable {
+    /// What a snapshot needs in order to begin or continue a ``DifferenceRun``. Without terms, no changed state is
+    /// appended, and the changes of a journal or a system state stay until the journal is full.
+    package struct RunTerms: Sendable {
         let wall: WallTime
         /// The paths of the kind's secret properties.
         let secrets: [String]
+        let savesDifferences: Bool
 
-        /// Returns `nil` for a state that is too small to gain, or too large to have room for differences.
-        package init?(for state: [UInt8], secrets: [String], at wall: @autoclosure () -> WallTime) {
-            guard (Limits.leastDifferenceBytes...Limits.stateBytes / 2).contains(state.count) else { return nil }
-            self.wall = wall()
+        package init(secrets: [String], savesDifferences: Bool, at wall: WallTime) {
+            self.wall = wall
             self.secrets = secrets
+            self.savesDifferences = savesDifferences
+        }
+
+        /// `false` for a state that is too small to gain, or too large to have room for differences.
+        package func allowDifferences(of state: [UInt8]) -> Bool {
+            savesDifferences && (Limits.leastDifferenceBytes...Limits.stateBytes / 2).contains(state.count)
         }
     }
 
@@ -45,10 +51,12 @@ package struct FramedStateWriter: Sendable {
     private var retryBytes = 0
     /// Whether no call has changed the entity yet. See ``FramedStateContents/isUnchanged``.
     private var isUnchanged = false
-    /// The hash of the secrets that the state has had throughout the open ``DifferenceRun``.
+    /// The hash of the secrets that all states in the journal have, once that was needed.
     private var secretDigest: UInt64?
-    /// Whether this is the copy of a writer that makes a transaction's row. A row neither begins nor ends a run, because
-    /// it may then have to carry more than it has room for.
+    /// Whether this writer has begun the journal for differences.
+    private var hasDifferences = false
+    /// Whether this is the copy of a writer that makes a transaction's row. A row appends whenever it can, because it
+    /// may otherwise have to carry more than it has room for. Its deadline or the next save cleans up after it.
     var makesRow = false
 
     package init(_ scheduler: Scheduler, isJournaled: Bool, leastJournalBytes: Int = Limits.leastJournalBytes) {
@@ -61,7 +69,7 @@ package struct FramedStateWriter: Sendable {
     package var position: JournalPosition? { scheduler.changes?.isEmpty == true ? journal?.position : nil }
 
     /// Continues from a state that the process has loaded.
-    package mutating func adopt(_ state: HandedState, _ contents: FramedStateContents) {
+    package mutating func adopt(_ state: HandedState, _ contents: FramedStateContents, hasSecrets: Bool = false) {
         if contents.isAppended {
             scheduler.follow(contents.rest, initialTimers: state.initialTimers)
         } else {
@@ -70,15 +78,18 @@ package struct FramedStateWriter: Sendable {
         lastState = isJournaled ? nil : contents.state ?? lastState
         if contents.state != nil || !contents.changes.isEmpty { isUnchanged = contents.isUnchanged }
         keep(state)
-        guard contents.hasDifferences else { return }
-        forgetJournal()
-        scheduler.adoptDifferences()
+        (secretDigest, hasDifferences) = (nil, false)
+        if contents.hasDifferences { forgetJournal() }
+        if contents.needsCompaction(isJournaled: isJournaled, hasSecrets: hasSecrets) { scheduler.adoptDifferences() }
     }
 
     /// Records whether no call has changed the entity yet. Call this before each snapshot of an entity.
     package mutating func note(isUnchanged: Bool) {
-        if isUnchanged != self.isUnchanged { forgetJournal() }
-        self.isUnchanged = isUnchanged
+        guard exchange(&self.isUnchanged, with: isUnchanged) != isUnchanged else { return }
+        // An appended state or change ends the mark too, which spares a row the digests.
+        let hasRecorded = scheduler.changes?.contains { if case .change = $0 { true } else { false } } == true
+        guard makesRow, hasManyDigests, !isUnchanged, !isJournaled || hasRecorded else { return forgetJournal() }
+        lastState?.bytes = []
     }
 
     /// Makes the next snapshot write the whole state. Call this before a change that appending could not record.
@@ -126,9 +137,20 @@ package struct FramedStateWriter: Sendable {
     }
 
     /// A snapshot that only appends the recorded changes; `nil` if the process must encode its whole state.
-    package mutating func snapshot(with mailbox: MailboxCopy, at now: Instant) throws(WireFault) -> HandedState? {
-        guard isJournaled, journal != nil, !isFull(at: now) else { return nil }
-        return try append(scheduler.changes ?? [], mailbox)
+    package mutating func snapshot(with mailbox: MailboxCopy, at now: Instant, _ terms: RunTerms? = nil)
+        throws(WireFault) -> HandedState?
+    {
+        // Keeping changes is what a journal is for, so only one with secrets has runs.
+        let terms = terms?.secrets.isEmpty == false ? terms : nil
+        guard isJournaled, mayAppend(terms, at: now) else { return nil }
+        return try append(scheduler.changes ?? [], mailbox, terms)
+    }
+
+    private mutating func mayAppend(_ terms: RunTerms?, at now: Instant) -> Bool {
+        guard journal != nil, !isFull(at: now) else { return false }
+        guard scheduler.differences.isEnding, !makesRow else { return true }
+        return !scheduler.differences.isOpen
+            && (terms == nil || scheduler.changes?.contains(where: \.removesData) != true)
     }
 
     /// Appends to a journal that is full, because the process's state cannot be encoded or is too large. The journal's
@@ -146,86 +168,104 @@ package struct FramedStateWriter: Sendable {
         }
         // Retry after at most half of the remaining room is used, because the sizes of unwritten changes are estimates.
         longer.retryBytes = min(2 * state.byteCount, (state.byteCount + Limits.stateBytes) / 2)
+        longer.scheduler.differences.ended()
         self = longer
-        return state
+        return withSchedule(state)
     }
 
     /// A snapshot with the process's own encoded state.
     ///
-    /// - Parameter terms: `nil` if no difference may be saved.
     /// - Throws: ``SealFault`` if the framed state would be too large. A journal of changes is then unchanged.
     package mutating func snapshot(
-        of state: FramedStateContents.Encoded, with mailbox: MailboxCopy, at now: Instant,
-        differences terms: DifferenceTerms? = nil
+        of state: FramedStateContents.Encoded, with mailbox: MailboxCopy, at now: Instant, _ terms: RunTerms? = nil
     ) throws -> HandedState {
-        let terms = isJournaled || isUnchanged ? nil : terms
-        let wasJournal = journal?.isJournal == true || scheduler.differences.isOpen
-        var begins = false
-        if scheduler.differences.isOpen {
-            if let appended = try appendDifference(to: state, terms, mailbox, at: now) { return appended }
-            if !makesRow { forgetJournal() }
-        } else if terms != nil, !makesRow, lastState.map({ $0 == state }) != true {
-            begins = scheduler.differences.countChange()
-            if begins { forgetJournal() }
+        var snapshot: HandedState
+        if !isJournaled, let own = change(to: state, terms, at: now),
+            let appended = try append(own + (scheduler.changes ?? []), mailbox, terms)
+        {
+            lastState = state
+            snapshot = appended
+        } else {
+            snapshot = try compacted(state, mailbox, isJournaled || isUnchanged ? nil : terms)
         }
-        let snapshot = try snapshot(of: state, with: mailbox, at: now, isFramed: begins, wasJournal: wasJournal)
-        if scheduler.differences.isOpen, !makesRow { scheduler.differences.ended() }
-        if let terms {
-            lastState = state; secretDigest = begins ? ValueTree.digest(of: terms.secrets, in: state.bytes) : nil
+        if makesRow, !isJournaled { snapshot.ownBytes = state.bytes.count }
+        return snapshot
+    }
+
+    /// What to append so that the journal has this state; `nil` if it must be written anew.
+    private mutating func change(to state: FramedStateContents.Encoded, _ terms: RunTerms?, at now: Instant)
+        -> [SystemStateChange]?
+    {
+        guard mayAppend(terms, at: now), let last = lastState, let size = journal.map({ $0.byteCount + unsaved.bytes })
+        else { return nil }
+        let differs = terms?.allowDifferences(of: state.bytes) == true
+        let room = baseBytes / Limits.differenceShare - (size - baseBytes)
+        if last == state { return hasDifferences && !makesRow && (room < 0 || !differs) ? nil : [] }
+        guard let terms, !isUnchanged, makesRow || last.version == state.version,
+            size + state.bytes.count <= Limits.stateBytes,
+            makesRow || (!scheduler.differences.isEnding && differs == hasDifferences)
+        else { return nil }
+        // Appending a whole state pays only if the system state is most of the framed state.
+        let isSmall = max(state.bytes.count, last.bytes.count) * 4 < baseBytes || (makesRow && hasManyDigests)
+        guard hasDifferences || isSmall, makesRow || keepsSecrets(terms.secrets, from: last.bytes, to: state.bytes)
+        else { return nil }
+        let limit = min(room, state.bytes.count / Limits.differenceShare)
+        if hasDifferences, last.version == state.version,
+            let difference = ByteDifference.between(last.bytes, state.bytes, atMost: limit)
+        {
+            scheduler.differences.countDifferences(1)
+            return [.difference(hash: XXHash64.hash(state.bytes), difference)]
         }
-        guard let terms, begins else { return withSchedule(snapshot) }
-        scheduler.differences.begin(until: terms.wall.later(by: scheduler.settings.differenceTime))
+        guard isSmall, makesRow || (!hasDifferences && scheduler.differences.countChange()) else { return nil }
+        scheduler.differences.countDifferences(1)
+        return [.state(version: state.version, state.bytes)]
+    }
+
+    /// A transaction's row has no room for many digests, so they stay in the chunks of a journal.
+    private var hasManyDigests: Bool { scheduler.state.digests.count > Limits.digestsInRow }
+
+    private mutating func keepsSecrets(_ paths: [String], from old: [UInt8], to new: [UInt8]) -> Bool {
+        secretDigest = secretDigest ?? ValueTree.digest(of: paths, in: old)
+        return secretDigest != nil && ValueTree.digest(of: paths, in: new) == secretDigest
+    }
+
+    /// Writes the framed state anew. That ends the open run, and may begin one of differences.
+    private mutating func compacted(_ state: FramedStateContents.Encoded, _ mailbox: MailboxCopy, _ terms: RunTerms?)
+        throws -> HandedState
+    {
+        let differs = terms?.allowDifferences(of: state.bytes) == true
+        let begins =
+            differs && !hasDifferences && !makesRow && !scheduler.differences.isEnding
+            && lastState.map { $0 == state } != true && scheduler.differences.countChange()
+        let snapshot = try whole(state, mailbox, isFramed: begins)
+        scheduler.differences.ended()
+        (secretDigest, hasDifferences) = (nil, begins)
+        if differs { lastState = state }
+        guard begins else { return withSchedule(snapshot) }
+        scheduler.differences.countDifferences(0)
         // A difference that changes nothing marks the run. Its end then changes the bytes, and so is always saved.
         let mark = ByteDifference.between(state.bytes, state.bytes)
-        return try append([.difference(hash: XXHash64.hash(state.bytes), mark)], mailbox) ?? withSchedule(snapshot)
+        return try append([.difference(hash: XXHash64.hash(state.bytes), mark)], mailbox, terms)
+            ?? withSchedule(snapshot)
     }
 
-    /// Continues the open run; `nil` if it must end.
-    private mutating func appendDifference(
-        to state: FramedStateContents.Encoded, _ terms: DifferenceTerms?, _ mailbox: MailboxCopy, at now: Instant
-    ) throws(WireFault) -> HandedState? {
-        guard let terms, !scheduler.differences.isEnding, let last = lastState, last.version == state.version,
-            !isFull(at: now), let size = journal.map({ $0.byteCount + unsaved.bytes }),
-            size + state.bytes.count <= Limits.stateBytes
-        else { return nil }
-        let room = baseBytes / Limits.differenceShare - (size - baseBytes)
-        guard last.bytes != state.bytes else { return room < 0 ? nil : try append(scheduler.changes ?? [], mailbox) }
-        let limit = min(room, state.bytes.count / Limits.differenceShare)
-        guard makesRow || (secretDigest != nil && ValueTree.digest(of: terms.secrets, in: state.bytes) == secretDigest),
-            let difference = ByteDifference.between(last.bytes, state.bytes, atMost: limit)
-        else { return nil }
-        lastState = state
-        scheduler.differences.countDifference()
-        let change = SystemStateChange.difference(hash: XXHash64.hash(state.bytes), difference)
-        return try append([change] + (scheduler.changes ?? []), mailbox)
-    }
-
-    /// A snapshot that has the process's own state whole.
-    private mutating func snapshot(
-        of state: FramedStateContents.Encoded, with mailbox: MailboxCopy, at now: Instant, isFramed: Bool,
-        wasJournal: Bool
-    ) throws -> HandedState {
+    /// A snapshot of one frame.
+    private mutating func whole(_ state: FramedStateContents.Encoded, _ mailbox: MailboxCopy, isFramed: Bool) throws
+        -> HandedState
+    {
+        let wasJournal = journal?.isJournal == true || scheduler.differences.isOpen
         guard isFramed || isJournaled || isUnchanged || !scheduler.state.isEmpty else {
             forgetJournal()
             return HandedState(bytes: state.bytes, stateVersion: state.version, mailbox: mailbox)
         }
-        var own = [SystemStateChange.state(version: state.version, state.bytes)]
-        if isUnchanged { own.insert(.state(version: state.version, HandedState.blankBytes), at: 0) }
-        let isSame = lastState.map { $0 == state } ?? false
-        // Appending pays only if the system state is most of the framed state, or the process's own has not changed.
-        if !isJournaled, journal != nil, isSame || state.bytes.count * 4 < baseBytes, !isFull(at: now),
-            let appended = try append((isSame ? [] : own) + (scheduler.changes ?? []), mailbox)
-        {
-            lastState = state
-            return appended
-        }
-        var framed = try FramedStateForm.make(of: own + scheduler.state.asChanges, mailbox: mailbox)
+        var framed = try FramedStateForm.make(of: state, isUnchanged: isUnchanged, scheduler.state, mailbox: mailbox)
         guard framed.byteCount <= Limits.stateBytes else { throw SealFault.tooLarge(framed.byteCount) }
         // A large system state stays marked as a journal. Otherwise a store would get a long list of keys twice: whole
         // now, and in chunks with the next change.
         let staysJournal =
-            wasJournal && framed.byteCount > max(state.bytes.count * 4, Limits.journalTailBytes)
-        framed.isJournal = isJournaled || staysJournal
+            framed.byteCount
+            > max(state.bytes.count * 4, wasJournal ? Limits.journalTailBytes : Limits.storedChunkBytes)
+        framed.isJournal = isJournaled || staysJournal || hasManyDigests
         isOutdated = false
         retryBytes = 0
         keep(framed)
@@ -233,13 +273,18 @@ package struct FramedStateWriter: Sendable {
         return framed
     }
 
-    private mutating func append(_ changes: [SystemStateChange], _ mailbox: MailboxCopy) throws(WireFault)
+    /// Appends a frame. If that removes data, a run begins.
+    private mutating func append(_ changes: [SystemStateChange], _ mailbox: MailboxCopy, _ terms: RunTerms? = nil)
+        throws(WireFault)
         -> HandedState?
     {
         if !changes.isEmpty, let hash = journal?.position?.hash {
             let frame = try FramedStateForm.frame(of: changes, after: hash)
             journal?.append(frame)
             journal?.isJournal = true
+            if let terms, !scheduler.differences.isOpen, changes.contains(where: \.removesData) {
+                scheduler.differences.begin(until: terms.wall.later(by: scheduler.settings.differenceTime))
+            }
             scheduler.changes = []
             unsaved = (0, 0)
         }
@@ -292,6 +337,14 @@ package struct FramedStateWriter: Sendable {
 }
 
 extension SystemStateChange {
+    /// Whether the frames before it may hold data that the process no longer has, if it is appended.
+    var removesData: Bool {
+        switch self {
+        case .state, .change, .difference, .timerRemoved, .keysForgotten, .sendRemoved, .eventsDropped: true
+        default: false
+        }
+    }
+
     fileprivate var roughSize: Int {
         switch self {
         case .state(_, let bytes), .change(_, let bytes), .difference(_, let bytes): bytes.count + 8
@@ -299,6 +352,7 @@ extension SystemStateChange {
         case .timer(let timer): timer.call.arguments.count + timer.call.checkpoint.count + 48
         case .send(let send): send.call.arguments.count + send.call.checkpoint.count + 64
         case .key(_, let answer): if case .whole(let reply) = answer.reply { reply.bytes.count + 64 } else { 64 }
+        case .digests(let added, _, _): max(1, added.count) * Limits.digestBytes
         // Forces a compaction, because an older version of the library would mark only the first of these sends as
         // failed.
         case .sendFailed(_, _, _, let count) where count > 1: Limits.stateBytes

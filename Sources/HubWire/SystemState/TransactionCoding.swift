@@ -74,7 +74,9 @@ extension ByteWriter {
         if let due = row.due { varint(due) }
         u8(row.fields == nil ? 0 : 1)
         if let fields = row.fields { for bytes in [fields.layout, fields.entries, fields.json] { prefixed(bytes) } }
-        if !row.history.isEmpty { historyRecords(row.history) }
+        let isPart = row.ownBytes > row.value.count
+        if isPart || !row.history.isEmpty { historyRecords(row.history) }
+        if isPart { varint(UInt64(row.ownBytes)) }
     }
 }
 
@@ -102,6 +104,7 @@ extension ByteReader {
                 json: Array(try fields.prefixed()))
         }
         if !fields.isAtEnd { row.history = try fields.historyRecords() }
+        if !fields.isAtEnd { row.ownBytes = min(try fields.number(), Limits.stateBytes) }
         return row
     }
 }

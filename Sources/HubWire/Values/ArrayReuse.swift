@@ -95,20 +95,31 @@ private final class KeptArray<Element: Encodable> {
             // An insertion or a removal shifts all later elements. Each search for the new shift reads the whole array,
             // so only a few are made.
             var searches = 4
+            // The first element that could be copied is encoded anyway. If its bytes are not the kept ones, as when its
+            // `encode(to:)` reads the time, nothing is copied.
+            var (last, isSampled) = (last, false)
             while index < new.count {
-                var same = last?.countSame(as: base + index, from: index + shift, upTo: new.count - index) ?? 0
+                let most = isSampled ? new.count - index : 1
+                var same = last?.countSame(as: base + index, from: index + shift, upTo: most) ?? 0
                 if let last, same == 0, searches > 0, index + shift < last.elements.count {
                     searches -= 1
                     if let found = last.index(of: base + index) {
                         shift = found - index
-                        same = last.countSame(as: base + index, from: found, upTo: new.count - index)
+                        same = last.countSame(as: base + index, from: found, upTo: most)
                     }
                 }
-                if let last, same > 0 {
+                if let last, same > 0, isSampled {
                     copy(index + shift..<index + shift + same, of: last, to: list)
                     index += same
                 } else {
+                    let start = store.bytes.count
                     try list.encode(new[index])
+                    if same > 0 {
+                        let sample = UnsafeBufferPointer(
+                            start: store.bytes.base + start, count: store.bytes.count - start)
+                        isSampled = true
+                        if last?.bytes(of: index + shift).elementsEqual(sample) != true { last = nil }
+                    }
                     mask.add(base + index)
                     starts.append(Int32(truncatingIfNeeded: store.bytes.count - first))
                     index += 1
@@ -118,6 +129,8 @@ private final class KeptArray<Element: Encodable> {
         }
         bytes = [UInt8](UnsafeBufferPointer(start: store.bytes.base + first, count: store.bytes.count - first))
     }
+
+    private func bytes(of index: Int) -> ArraySlice<UInt8> { bytes[Int(starts[index])..<Int(starts[index + 1])] }
 
     /// How many elements from `start` on are the same as those at `others`.
     private func countSame(as others: UnsafePointer<Element>, from start: Int, upTo most: Int) -> Int {

@@ -16,6 +16,7 @@ final class DecodedValue {
     let form: Form
     /// `nil` unless it is a struct, a class or an enum.
     let type: ObjectIdentifier?
+    let isOptional: Bool
     /// Empty for an array or a set.
     private(set) var keys: [DecodedValue] = []
     private(set) var values: [DecodedValue] = []
@@ -44,6 +45,7 @@ final class DecodedValue {
             default: .leaf(ValueTree(store.tape, at: index))
             }
         type = form == .properties || form == .enumCase ? owner.map(ObjectIdentifier.init) : nil
+        isOptional = audit.optionals.contains(index)
         switch form {
         case .leaf: break
         case .array, .set, .pairs: readElements(store, at: index, path: path + ["*"], audit)

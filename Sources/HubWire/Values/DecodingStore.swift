@@ -82,7 +82,7 @@ final class DecodingStore {
         guard map < tape.items.count else { return nil }
         var name = name
         let found = name.withUTF8 { tape.find($0, in: map, consume: consume) }
-        if consume, let audit, let found { audit.take(found) }
+        if let audit { audit.note(name, in: map, found: found, isTaken: consume) }
         return found
     }
 

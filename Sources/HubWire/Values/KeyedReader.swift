@@ -40,6 +40,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
 
     func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? {
         guard let index = try presentValue(of: key) else { return nil }
+        store.audit?.noteOptional(at: index)
         return try store.readValue(type, at: index)
     }
 

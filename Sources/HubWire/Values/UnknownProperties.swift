@@ -15,7 +15,7 @@ package struct UnknownProperties: Equatable, Sendable {
 
     private var topLevel: [ValueTree.Entry] = []
     private var nested: Nested?
-    /// The path of one unknown property, for the log.
+    /// The path of one unknown property, for an error.
     package private(set) var example: String?
 
     package init() {}
@@ -26,7 +26,8 @@ package struct UnknownProperties: Equatable, Sendable {
         _ decoder: ValueDecoder
     ) throws {
         example = paths.map { $0.joined(separator: ".") }.min()
-        let deeper = paths.filter { $0.count > 1 }
+        // An optional state can be replaced by another, like a nested value.
+        let deeper = type(of: value) is any ExpressibleByNilLiteral.Type ? paths : paths.filter { $0.count > 1 }
         if deeper.count < paths.count, case .map(let entries) = try ValueTree(decoding: bytes, limits: decoder.limits) {
             topLevel = entries.filter { if case .text(let name) = $0.key { paths.contains([name]) } else { true } }
         }

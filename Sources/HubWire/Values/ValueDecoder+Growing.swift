@@ -36,6 +36,8 @@ package struct FormerProperties {
     let declared: [FormerProperty]
     /// Returns whether `old` was removed before `new` was added, so that `new` cannot be a rename of `old`.
     let wasDropped: (_ old: String, _ new: String) -> Bool
+    /// Returns whether the optional `new` came in the release that `old` left, so that it may be a rename of `old`.
+    package var wasReplaced: (_ old: String, _ new: String) -> Bool = { _, _ in false }
 
     package init(_ declared: [FormerProperty] = [], wasDropped: @escaping (String, String) -> Bool = { _, _ in false })
     {
@@ -63,21 +65,37 @@ final class ReadingAudit {
     private(set) var missing: [String]?
     /// The paths of the values that the type has not read. An element of a collection is `*`.
     private(set) var left: Set<[String]> = []
+    /// All keys that the type asked for in vain, by the tape index of their map; `nil` if they are not wanted.
+    var misses: [Int: [String]]?
+    /// The paths of the keys in `misses`.
+    private(set) var absent: Set<[String]> = []
 
     /// The paths of the unknown properties to preserve. If this is set, the audit builds the tree ``decoded``, and does
     /// not collect `filled`, `missing` and `left`.
     let kept: Set<[String]>?
     /// The type that was decoded at each tape index. For a wrapper and the value that it wraps, this is the inner type.
     private(set) var types: [Int: any Any.Type] = [:]
+    /// The tape indices of the values that were decoded as optionals.
+    private(set) var optionals: Set<Int> = []
     private(set) var decoded: DecodedValue?
 
     init(keeping kept: Set<[String]>? = nil) { self.kept = kept }
 
     @inline(never)
-    func note(_ type: any Any.Type, at index: Int) { if kept != nil { types[index] = type } }
+    func note(_ type: any Any.Type, at index: Int) {
+        guard kept != nil else { return }
+        types[index] = type
+        if type is any ExpressibleByNilLiteral.Type { optionals.insert(index) }
+    }
 
     @inline(never)
-    func take(_ value: Int) { taken.insert(value) }
+    func noteOptional(at index: Int) { if kept != nil { optionals.insert(index) } }
+
+    @inline(never)
+    func note(_ key: String, in map: Int, found value: Int?, isTaken: Bool) {
+        if value == nil { misses?[map, default: []].append(key) }
+        if let value, isTaken { taken.insert(value) }
+    }
 
     /// Computes the audit's results. Call this before the store is closed.
     func finish(_ store: DecodingStore) {
@@ -92,6 +110,7 @@ final class ReadingAudit {
         let isCollection = collections.contains(place)
         if let (map, key) = lastMiss, map == place, !path.contains("*") { missing = path + [key] }
         for key in grown[place] ?? [] { filled.insert(path + [key]) }
+        for key in misses?[place] ?? [] { absent.insert(path + [key]) }
         var next = place + 1
         while next < Int(item.next) {
             let key = store.item(next)
@@ -141,11 +160,15 @@ extension ValueDecoder {
                 filled = filled + [path]
                 continue
             }
-            let left = try unknown(among: audit.left, in: value, encoder)
+            let (left, absent) = try unknown(among: audit.left, in: value, encoder)
             if !left.isEmpty, try renames() { continue }
             let dropped = Set(former.declared.filter { $0.newName == nil }.map(\.path))
             let added = audit.filled.union(filled)
             let unknown = left.filter { !dropped.contains($0.dotted) }
+            for old in unknown.sorted(by: { $0.dotted < $1.dotted }) {
+                let successors = former.successors(of: old, among: absent)
+                guard successors.isEmpty else { throw GrowthFault(having: [old], lacking: successors) }
+            }
             let refused = unknown.filter { !former.keeps($0, beside: added) }
             guard refused.isEmpty else { throw GrowthFault(having: refused, lacking: added) }
             return GrownValue(
@@ -154,14 +177,33 @@ extension ValueDecoder {
         }
     }
 
-    /// The unread paths, except those that the type itself writes and never reads, such as a constant.
+    /// Decodes a value that cannot keep unknown properties.
+    ///
+    /// - Parameter version: the name of the declaration that the error tells the developer to raise.
+    /// - Throws: a `ValueError`, or a ``GrowthFault`` if the value has a property that its type lacks.
+    package func decodeWhole<Value: Codable>(
+        _ type: Value.Type, from bytes: [UInt8], version: String, _ encoder: ValueEncoder
+    ) throws -> Value {
+        let audit = ReadingAudit()
+        let value = try decode(type, from: bytes, audit)
+        guard let path = try unknown(among: audit.left, in: value, encoder).left.map(\.dotted).min() else {
+            return value
+        }
+        throw GrowthFault(
+            description: "it has \(Escaped(path)), which the type lacks: run the release that wrote it, or raise "
+                + "`static var \(version)`. That drops the property, unless migrate converts it")
+    }
+
+    /// The unread paths, except those that the type itself writes and never reads, such as a constant. If there are any,
+    /// `absent` has the paths of the optionals that are `nil`.
     private func unknown<Value: Codable>(among left: Set<[String]>, in value: Value, _ encoder: ValueEncoder) throws
-        -> Set<[String]>
+        -> (left: Set<[String]>, absent: Set<[String]>)
     {
-        if left.isEmpty { return left }
+        if left.isEmpty { return ([], []) }
         let own = ReadingAudit()
+        own.misses = [:]
         _ = try decode(Value.self, from: encoder.encode(value), own)
-        return left.subtracting(own.left)
+        return (left.subtracting(own.left), own.absent)
     }
 
     /// Packs the unknown properties, so that they can be written again with later states.
@@ -185,11 +227,13 @@ extension FormerProperties {
     /// the `added` properties.
     fileprivate func keeps(_ old: [String], beside added: Set<[String]>) -> Bool {
         guard keeping == .all || (keeping == .topLevel && old.count == 1) else { return false }
-        return !added.contains { new in
-            // Outside collections, a property may also have moved to another struct.
-            let mayBeSame = new.dropLast() == old.dropLast() || !(new + old.dropLast()).contains("*")
-            return mayBeSame && !wasDropped(old.dotted, new.dotted)
-        }
+        return !added.contains { $0.mayBeNewName(of: old) && !wasDropped(old.dotted, $0.dotted) }
+    }
+
+    /// Returns the `absent` optionals that could be an undeclared rename of the unknown property `old`.
+    fileprivate func successors(of old: [String], among absent: Set<[String]>) -> Set<[String]> {
+        if declared.contains(where: { $0.path == old.dotted }) { return [] }
+        return absent.filter { $0.mayBeNewName(of: old) && wasReplaced(old.dotted, $0.dotted) }
     }
 }
 
@@ -221,6 +265,11 @@ extension GrowthFault {
 
 extension [String] {
     fileprivate var dotted: String { joined(separator: ".") }
+
+    /// Outside collections, a property may also have moved to another struct.
+    fileprivate func mayBeNewName(of old: [String]) -> Bool {
+        dropLast() == old.dropLast() || !(self + old.dropLast()).contains("*")
+    }
 }
 
 extension FormerProperty {

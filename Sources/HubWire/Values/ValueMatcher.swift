@@ -6,7 +6,8 @@
 ///
 /// It walks the old and the new state together, and compares values by `digest`, a hash of their known properties.
 /// Structs and an unchanged enum case match by path. Elements match by a unique `id`, and otherwise by their key or
-/// their digest. A value that is removed takes its unknown properties with it, unless it may have moved elsewhere in
+/// their digest. An optional, a payload or a dictionary's value must keep its `id` or its digest, because an edit of
+/// it looks like a replacement. A value that is removed takes its unknown properties with it, unless it may have moved elsewhere in
 /// the state; `checkMoves` tests that at the end.
 struct ValueMatcher {
     /// What can have happened between the old and the new state.
@@ -56,11 +57,21 @@ struct ValueMatcher {
     }
 
     /// Copies the unknown properties of `old` to `new`, which is its partner, and matches their children.
-    private mutating func match(_ old: DecodedValue, _ new: DecodedValue, at path: [String]) throws(AmbiguousChange) {
+    ///
+    /// - Parameter isReplaceable: whether it is a payload or a dictionary's value.
+    /// - Parameter isInDoubt: whether a value around it may have been replaced.
+    private mutating func match(
+        _ old: DecodedValue, _ new: DecodedValue, at path: [String], isReplaceable: Bool = false,
+        isInDoubt: Bool = false
+    ) throws(AmbiguousChange) {
         guard old.hasUnknown || old.digest != new.digest else { return }
         // A nested value whose `id` changed is a different value.
-        let hasOtherID = change == .any && !path.isEmpty && old.id != nil && new.id != nil && old.id != new.id
+        let hasIDs = change == .any && (!path.isEmpty || old.isOptional) && old.id != nil && new.id != nil
+        let hasOtherID = hasIDs && old.id != new.id
         guard old.form == new.form, !hasOtherID else { return try replace([old], by: [new], at: path) }
+        let mayBeReplaced = change == .any && (isReplaceable || old.isOptional) && old.digest != new.digest
+        let isInDoubt = !hasIDs && (isInDoubt || mayBeReplaced)
+        if isInDoubt, !old.unknown.isEmpty { throw AmbiguousChange(.replaced, at: path) }
         new.unknown = old.unknown
         if let type = old.type, old.digest != new.digest {
             try noteChange(
@@ -73,16 +84,16 @@ struct ValueMatcher {
             for (one, other) in zip(old.values, new.values) { try match(one, other, at: path + ["*"]) }
         case .array, .set: try matchElements(old.values, new.values, at: path + ["*"])
         case .dictionary, .pairs:
-            let hasIDs = [old, new].allSatisfy { Set($0.values.compactMap(\.id)).count == $0.values.count }
+            let allHaveIDs = [old, new].allSatisfy { Set($0.values.compactMap(\.id)).count == $0.values.count }
             if old.form == .pairs { try matchElements(old.keys, new.keys, at: path + ["*"]) }
-            guard hasIDs, change == .any else { return try matchEntries(old, new, at: path) }
+            guard allHaveIDs, change == .any else { return try matchEntries(old, new, at: path, isInDoubt: isInDoubt) }
             try matchElements(old.values, new.values, at: path + ["*"])
-        case .properties, .enumCase: try matchEntries(old, new, at: path)
+        case .properties, .enumCase: try matchEntries(old, new, at: path, isInDoubt: isInDoubt)
         }
     }
 
     /// Matches the children of a struct, enum or dictionary by their keys.
-    private mutating func matchEntries(_ old: DecodedValue, _ new: DecodedValue, at path: [String])
+    private mutating func matchEntries(_ old: DecodedValue, _ new: DecodedValue, at path: [String], isInDoubt: Bool)
         throws(AmbiguousChange)
     {
         let isDictionary = old.form == .dictionary || old.form == .pairs
@@ -92,7 +103,9 @@ struct ValueMatcher {
         var come: [DecodedValue] = []
         for (key, value) in zip(old.keys, old.values) {
             if let index = unmatched.removeValue(forKey: key.digest) {
-                try match(value, new.values[index], at: inside(key))
+                try match(
+                    value, new.values[index], at: inside(key), isReplaceable: old.form != .properties,
+                    isInDoubt: isInDoubt)
             } else if isDictionary, value.type != nil {
                 gone.append(value)
             } else {
@@ -251,7 +264,7 @@ private struct ElementOrder {
 /// Nothing tells which part of a changed state an unknown property belongs to.
 package struct AmbiguousChange: Error, CustomStringConvertible {
     enum Reason: String {
-        case replaced = "an element without a unique id was changed or replaced"
+        case replaced = "a value without a unique id was changed or replaced"
         case alike = "elements that look alike were added, removed or reordered"
         case moved = "a value may have moved out of it"
     }

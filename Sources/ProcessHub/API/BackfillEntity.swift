@@ -31,7 +31,7 @@ distributed actor BackfillEntity: Entity {
 
     var state = State()
     /// It is not saved, so each instance begins slowly.
-    private var pace: BackfillPace?
+    @Transient private var pace: BackfillPace?
 
     /// Begins the backfill, or continues it after a pause. ``JobTable`` calls this whenever the members have changed, and
     /// all declare it.

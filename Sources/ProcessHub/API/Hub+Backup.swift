@@ -44,7 +44,9 @@ extension Hub {
     /// - Returns: the number of processes that were restored.
     /// - Throws: ``BackupError`` if the file is damaged or lacks the hub or the id. ``HubError``:
     ///   ``HubError/Code/alreadyStarted`` for a process that exists, ``HubError/Code/unknownKind`` for a kind that no
-    ///   member runs, ``HubError/Code/notStored``, and others.
+    ///   member runs, ``HubError/Code/notStored``, and others. If a readable state could not be set aside, it
+    ///   finishes the restore, and then throws ``HubError/Code/unsavableState`` with ``Outcome/executed``, unless
+    ///   it is forced.
     @discardableResult
     public func restoreBackup(
         from path: String, options: RestoreOptions = RestoreOptions(), isolation: isolated (any Actor)? = #isolation,
@@ -54,6 +56,11 @@ extension Hub {
             try await Backup.restore(id, from: path, into: OwnHub(hub: self), options, progress: relay.tell)
         }
         for warning in end.warnings { runtime.logger.warning("\(warning)") }
+        guard end.readableStatesLost == 0 || options.force else {
+            let why =
+                "the restore is done, but \(end.readableStatesLost) of the states that it replaced could not be set aside"
+            throw HubError(.unsavableState, why, outcome: .executed)
+        }
         return end.processes
     }
 
@@ -84,7 +91,13 @@ private struct OwnHub: BackupSite {
 
     func page(of _: HubID, after last: ChildID?) async throws -> BackupPage {
         let page = try await hub.runtime.listing(after: last, withStates: true)
-        let batches = try BackupEntry.batches(of: page.all.map { BackupEntry($0.child, $0.copy) })
+        var entries: [BackupEntry] = []
+        for process in page.all {
+            var copy = process.copy
+            if let saved = copy { copy = await hub.runtime.compacted(saved, of: process.child) }
+            entries.append(BackupEntry(process.child, copy))
+        }
+        let batches = try BackupEntry.batches(of: entries)
         return BackupPage(batches: batches, unreadable: page.unreadable, next: page.next)
     }
 

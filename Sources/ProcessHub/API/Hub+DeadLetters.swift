@@ -35,7 +35,7 @@ public struct StuckSend: Hashable, Sendable {
 }
 
 extension Hub {
-    /// The hub's dead letters, oldest first. The hub keeps the last 10,000, or 16 MiB.
+    /// The hub's dead letters, oldest first. Beyond 10,000, or 16 MiB, further ones wait with their senders.
     ///
     /// - Parameter limit: the most to return.
     /// - Throws: ``HubError``, as a call does.
@@ -119,23 +119,37 @@ extension Hub {
         }
     }
 
-    /// The sends that are stuck, the longest first: at most 100 of each member that answers within two seconds.
+    /// The sends that are stuck, the longest first: at most 100 of each member.
     ///
     /// - Parameter time: how long their attempts must have failed.
-    public func stuckSends(atLeast time: Duration = .seconds(30)) async -> [StuckSend] {
-        await withTaskGroup(of: SystemStateMessage?.self) { group in
+    /// - Throws: ``HubError/Code/partitioned`` if a member does not answer within two seconds.
+    public func stuckSends(atLeast time: Duration = .seconds(30)) async throws(HubError) -> [StuckSend] {
+        let (sends, silent) = await knownStuckSends(atLeast: time)
+        guard let silent else { return sends }
+        throw HubError(.partitioned, "node \(silent) does not say which of its sends are stuck", outcome: .notExecuted)
+    }
+
+    /// The stuck sends of the members that answer, and a member that does not.
+    package func knownStuckSends(atLeast time: Duration) async -> (sends: [StuckSend], silent: NodeName?) {
+        await withTaskGroup(of: (NodeName, SystemStateMessage?).self) { group in
             for member in members {
                 group.addTask {
-                    await self.runtime.handler.systemStates.ask(member.name, within: Limits.pauseLimit * 2) {
+                    let answer = await self.runtime.handler.systemStates.ask(member.name, within: Limits.pauseLimit * 2)
+                    {
                         .stuckAsked(request: $0, time)
                     }
+                    return (member.name, answer)
                 }
             }
-            var all: [StuckSend] = []
-            for await case .stuck(_, let sends, let times)? in group {
+            var (all, silent) = ([StuckSend](), NodeName?.none)
+            for await (member, answer) in group {
+                guard case .stuck(_, let sends, let times)? = answer else {
+                    silent = member
+                    continue
+                }
                 all += zip(sends, times).map { StuckSend(sender: $0.sender ?? "", send: PendingSend($0), time: $1) }
             }
-            return all.sorted { $0.time > $1.time }
+            return (all.sorted { $0.time > $1.time }, silent)
         }
     }
 

@@ -7,7 +7,7 @@ extension Hub {
     /// A reference to an entity, which its first call starts. It never waits or uses the network.
     ///
     /// The kind, a colon and the key are the entity's child id. If that has more than 255 bytes or a control character,
-    /// calls fail with ``HubError/Code/invalidName``.
+    /// calls fail with ``HubError/Code/invalidName``. So do those to a new entity whose key is not in Unicode's form NFC.
     ///
     /// - Parameters:
     ///   - type: the entity's kind.

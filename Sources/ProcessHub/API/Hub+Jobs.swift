@@ -92,7 +92,7 @@ extension Hub {
     /// Reads an entity's state and system state from the store, or from its running instance if the hub has no store.
     func savedContents(of entity: ChildID) async throws -> FramedStateContents? {
         var copy = try await runtime.storedCopy(of: entity)
-        if runtime.storage == nil, let host = knownChild(entity)?.host?.node {
+        if runtime.storage == nil, let host = nodeWithInstance(of: entity) {
             copy = try await runtime.ask([(host, StoreInquiry(.live, about: [entity]))]).first?.first?.copy()
         }
         guard let copy, copy.hasState, !copy.state.isBlank else { return nil }

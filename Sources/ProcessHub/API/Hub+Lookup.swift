@@ -19,7 +19,13 @@ extension Hub {
     /// A start awaited on this node is visible immediately. Changes made on other nodes appear after a short delay.
     /// An entity that runs on another node may be unknown here. ``locate(_:)`` asks the other nodes too.
     public func knownChild(_ id: ChildID) -> RegistryEntry? {
-        node.calls.table.registryEntry(ProcessID(hub: self.id, child: id)).map(withActiveReplicas)
+        node.calls.table.registryEntry(ProcessID(hub: self.id, child: id)).map(withActiveReplicas)?
+            .shown(under: runtime.handler.traps.quarantinesOfMembers)
+    }
+
+    /// The node that has a child's instance, even if that only keeps the state of a quarantined child.
+    func nodeWithInstance(of id: ChildID) -> NodeName? {
+        node.calls.table.registryEntry(ProcessID(hub: self.id, child: id))?.host?.node
     }
 
     /// The desired children that this node knows, unordered.
@@ -32,7 +38,7 @@ extension Hub {
     /// Those of ``knownChildren()`` that run on a node. Use `hub.knownChildren(on: hub.node.name)` for the local ones.
     public func knownChildren(on node: NodeName) -> [RegistryEntry] {
         if runtime.mayHaveSeveralActive { return knownChildren().filter { $0.runs(on: node) } }
-        return asShown(self.node.calls.table.registryEntries(of: id, on: node))
+        return asShown(self.node.calls.table.registryEntries(of: id, on: node)).filter { $0.quarantine == nil }
     }
 
     /// Those of ``knownChildren()`` that have a tag, unordered. The cost is proportional to the number of matches.
@@ -60,11 +66,13 @@ extension Hub {
     /// The members that run this hub, including this node, sorted by name. Empty until this node has a membership view.
     public var members: [Member] { runtime.members }
 
-    /// The entries as users see them: with their active replicas, and without system processes.
+    /// The entries as users see them: with their active replicas and quarantines, and without system processes.
     func asShown(_ entries: consuming [RegistryEntry]) -> [RegistryEntry] {
         var shown = entries
         shown.removeAll { $0.kind.isSystem }
-        return runtime.mayHaveSeveralActive ? shown.map(withActiveReplicas) : shown
+        if runtime.mayHaveSeveralActive { shown = shown.map(withActiveReplicas) }
+        let quarantines = runtime.handler.traps.quarantinesOfMembers
+        return quarantines.isEmpty ? shown : shown.map { $0.shown(under: quarantines) }
     }
 
     private func withActiveReplicas(_ entry: RegistryEntry) -> RegistryEntry {

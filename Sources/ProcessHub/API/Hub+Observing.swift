@@ -9,7 +9,7 @@ extension Hub {
     /// all members while it has no host.
     package func trouble(of id: ChildID) async -> (failure: ProcessFailure?, stall: ProcessStall?) {
         let inquiry = Inquiry.past(ProcessID(hub: self.id, child: id), hasEvents: false)
-        if let host = knownChild(id)?.host?.node {
+        if let host = nodeWithInstance(of: id) {
             let past = try? await node.ask(host, inquiry) as ProcessPast
             return (past?.failure, past?.stall)
         }
@@ -38,10 +38,15 @@ extension Hub {
         node.calls.observatory.noteEdit(of: child, in: id, by: token)
     }
 
-    /// Returns why a child may not run after its code has crashed a node. A quarantine lasts until an operator or a new
-    /// release ends it, and any other penalty is a temporary backoff.
+    /// Returns why a child may not run after its code has crashed a node: a quarantine, or else a back-off.
     package func penalty(of id: ChildID, _ kind: ProcessKind) -> (reason: String, isQuarantine: Bool)? {
-        runtime.calls.penalties[self.id].penalty(of: id, kind).map { ($0.reason, $0.cause != .backoff) }
+        let entry = knownChild(id)
+        if let quarantine = entry?.quarantine { return (quarantine.reason, true) }
+        // A quarantine on this node does not apply to a child that runs on another release.
+        guard let own = runtime.calls.penalties[self.id].penalty(of: id, kind),
+            own.cause == .backoff || entry?.host == nil
+        else { return nil }
+        return (own.reason, own.cause != .backoff)
     }
 
     /// The nodes that have an instance of a child, starting with the one that receives calls.

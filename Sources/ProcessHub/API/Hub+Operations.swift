@@ -109,14 +109,18 @@ extension Hub {
     ///
     /// - Parameters:
     ///   - id: the child to restart.
+    ///   - fresh: whether to discard what the child has not saved, or had not saved when it failed. Without a store or
+    ///     replicas, that is its whole state. By default, a ``Handover`` kind keeps its state.
     ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/startFailed`` if its initializer threw or took too long, ``HubError/Code/deadlineExceeded``,
     /// and others.
-    public func restart(_ id: ChildID, deadline: Duration = StartOptions.defaultDeadline) async throws(HubError) {
+    public func restart(
+        _ id: ChildID, fresh: Bool = false, deadline: Duration = StartOptions.defaultDeadline
+    ) async throws(HubError) {
         do throws(HubError) {
             try await whileItSleeps(id, within: deadline) { time throws(HubError) in
-                try await outcome(of: runtime.restart(id, deadline: time)).check()
+                try await outcome(of: runtime.restart(id, isFresh: fresh, deadline: time)).check()
             }
         } catch {
             guard error.code == .deadlineExceeded, error.outcome == .unknown else { throw error }

@@ -37,6 +37,14 @@ extension Hub {
         throw HubError(.deadlineExceeded, "the user's streams may still be open on \(names)", outcome: .unknown)
     }
 
+    /// The secret with which the gateways of all nodes sign. See ``SigningKey``.
+    package func signingSecret() async -> [UInt8] {
+        await runtime.signingSecret { [node, id] in
+            let answers: [NodeName: [SigningKey]] = await node.gather(.signingKey(id))
+            return answers.values.flatMap(\.self)
+        }
+    }
+
     /// Registers a gateway's handler for `reauthorize(user:)`. The handler gets a user's id, and must not block.
     package func onReauthorization(_ endStreams: @escaping @Sendable (String) -> Void) {
         runtime.handler.systemStates.reauthorizers.withLock { $0.append(endStreams) }

@@ -45,10 +45,11 @@ extension Hub {
         let hub = try Hub(id, on: node) { configuration in
             try configure(&configuration)
             store = try configuration.store.take()?.store(for: cluster)
-            // The hub never runs, but `Hub.init` refuses a kind with a history unless the store is `Committing`.
-            if store is any Committing { configuration.store = MemoryStore() }
+            // The hub never runs, and must not open the real store.
+            if store != nil { configuration.store = MemoryStore() }
         }
         guard let store else { throw HubError(.invalidConfiguration, "hub \(id) has no store", outcome: .notExecuted) }
+        try HubRuntime.checkHistories(of: hub.runtime.kinds.compactMap(node.calls.kinds.plan(of:)), in: store)
         let report: ReleaseReport
         do {
             let readable = try await (store as? any ReadOnlyOpening)?.forReadingOnly() ?? store
@@ -66,9 +67,14 @@ extension Hub {
 
     /// Decodes every stored process, and reports progress after each page or second.
     private func check(_ pages: StorePages, _ progress: ProgressRelay<ReleaseReport>) async throws -> ReleaseReport {
+        let hasHistory = runtime.kinds.contains { node.calls.kinds.plan(of: $0)?.entity?.history != nil }
+        if hasHistory, case let nodes = try await pages.directories(), nodes.count > 1, let first = nodes.min() {
+            let why = "of \(nodes.count) nodes, one would host: \(Misconfiguration.secondDirectory(after: first).text)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
         let releases = runtime.environment.releases
         releases.add(try await pages.shapes())
-        releases.start(runtime.kinds.compactMap(node.calls.kinds.plan(of:)), at: node.mintEpoch())
+        releases.start(runtime.shapes, at: node.mintEpoch())
         var stored = StoredProcesses(pages)
         var reader = ReleaseReader(runtime)
         // The processes checked since the last progress report, and the time of that report.

@@ -20,11 +20,9 @@ extension Hub {
         var configuration = HubConfiguration()
         try configure(&configuration)
         let settings = configuration.sharedSettings(of: id)
-        // Without a store, `Hub.init` would refuse an entity with a history, and some strategies.
-        let needsStore = configuration.store != nil || configuration.partition is SharedStoreQuorum
-        if needsStore || configuration.processes.contains(where: { $0 is any Entity.Type }) {
-            configuration.store = MemoryStore()
-        }
+        // A node's flags may give it a store, without which `Hub.init` refuses some kinds and strategies.
+        let mayHaveStore = !configuration.hasChosenMemory && !configuration.hasSeveralActive
+        configuration.store = configuration.store != nil || mayHaveStore ? MemoryStore() : .memory
         let node = Node(name: "schema", callDeadline: .milliseconds(1))
         let hub = try Hub(id ?? "test", on: node) { $0 = configuration }
         hub.runtime.exposed.withLock { $0 = [] }
@@ -33,8 +31,11 @@ extension Hub {
         var reader = ShapeReader()
         let plans = Set(configuration.processes.map { $0.kind }).sorted().compactMap(node.calls.kinds.plan(of:))
         let activities = try ActivityPlan.all(configuration.activities).sorted { $0.key < $1.key }
-        var declarations = plans.map {
-            reader.declaration(of: $0, movesForMethods: configuration.movesEntitiesForMethods)
+        var declarations: [SchemaDeclaration] = []
+        for plan in plans {
+            let initial = await ReleaseReader(hub.runtime).initialValues(of: plan)
+            declarations.append(
+                reader.declaration(of: plan, movesForMethods: configuration.movesEntitiesForMethods, initial: initial))
         }
         declarations += activities.map { reader.declaration(ofActivity: $0.value.type) }
         declarations += configuration.jobs.map {
@@ -56,7 +57,7 @@ extension HubConfiguration {
         func name(_ value: Any?) -> String { value.map { TypeText(type(of: $0)).withoutModules } ?? "none" }
         let values = [
             "id": id?.rawValue, "allowsTransactions": "\(allowsTransactions)", "authority": name(authority),
-            "distribution": name(distribution), "partition": hasChosenPartition ? name(partition) : "default",
+            "distribution": name(distribution), "partition": chosenPartition.map(name) ?? "default",
             "store": store.map { $0.isShared ? "shared" : "local" } ?? "none",
         ]
         return SchemaDeclaration(

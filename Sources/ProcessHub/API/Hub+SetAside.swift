@@ -35,8 +35,8 @@ extension Hub {
     /// Restarts a process from a state that was set aside. Its current state is set aside in turn.
     ///
     /// It returns once the replicas and the store have the state, which stays in the list until you discard it. A state
-    /// that an edit has replaced is put back by another edit, so the entity keeps its timers, idempotency keys and
-    /// outbox.
+    /// that an edit has replaced is put back by another edit, so the entity keeps its timers, idempotency keys,
+    /// outbox and ``Entity/secretProperties``.
     ///
     /// - Throws: ``HubError``, as ``read(_:as:)`` does, or ``HubError/Code/deadlineExceeded``.
     public func restore(_ state: SetAsideState, deadline: Duration = StartOptions.defaultDeadline)

@@ -101,7 +101,7 @@ extension Hub {
                 .wrongKind, "\(id) has no state: \(kind) does not conform to Handover", outcome: .notExecuted)
         }
         let child = runtime.child(id) ?? Child(id: id, kind: kind)
-        if let host = knownChild(id)?.host?.node,
+        if let host = nodeWithInstance(of: id),
             let copy = try await runtime.ask([(host, StoreInquiry(.live, about: [id]))]).joined().lazy
                 .compactMap({ try? $0.copy() }).first
         {
@@ -111,6 +111,15 @@ extension Hub {
             throw HubError(.notStored, "\(id) is busy or not running, and has no saved state", outcome: .notExecuted)
         }
         return try await inspect(copy, of: child, isLive: false)
+    }
+
+    /// The arguments of a process, awake or asleep, without their type. `nil` if it has none.
+    package func arguments(of id: ChildID) async -> (any Encodable)? {
+        var child = runtime.child(id)
+        if child == nil, id.entityName == nil { child = try? await sleeper(id)?.child }
+        guard let bytes = child?.arguments, bytes != EntityPlan.noArguments else { return nil }
+        if bytes.count > ObservationLimits.argumentBytes { return "(\(bytes.count) bytes)" }
+        return PlainValue((try? ValueTree(decoding: bytes)) ?? .bytes(bytes))
     }
 
     package func inspect(_ state: SetAsideState) async throws(HubError) -> InspectedState {

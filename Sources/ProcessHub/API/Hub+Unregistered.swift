@@ -49,7 +49,7 @@ extension Hub {
         package var entries: [RegistryEntry] = []
         package var total = 0
         /// A member that did not answer, so that `entries` may be incomplete.
-        var silent: NodeName?
+        package var silent: NodeName?
 
         func checkAnswered() throws(HubError) {
             guard let silent else { return }

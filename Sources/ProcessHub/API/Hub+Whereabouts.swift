@@ -35,10 +35,11 @@ extension Hub {
     /// - Throws: ``HubError/Code/partitioned`` if the members cannot be asked.
     package func search(_ id: ChildID) async throws(HubError) { try await runtime.search(id) }
 
-    /// Whether a child's next instance starts from its arguments, because no store or replica has its state. `nil` if
-    /// this node does not know the child or its kind.
-    package func startsOver(_ id: ChildID) -> Bool? {
+    /// Whether a child's restart begins from its arguments, because nothing keeps its state. `nil` if this node does
+    /// not know the child or its kind.
+    package func startsOver(_ id: ChildID, isFresh: Bool = false) -> Bool? {
         guard let kind = knownChild(id).flatMap({ node.calls.kinds.plan(of: $0.kind) }) else { return nil }
+        if !isFresh { return kind.handover == nil }
         // The state survives if it is saved in a store, or replicated to at least one other node.
         if kind.handover != nil, runtime.storage != nil { return false }
         return kind.replication == nil || runtime.replicas(of: id).count < 2

@@ -28,7 +28,8 @@ public final class Hub: Sendable {
     ///   - configure: sets ``HubConfiguration/processes`` and any other settings.
     /// - Throws: ``HubError``: the id or a kind's name is invalid, two types claim one kind name, a kind is generic or
     ///   has two methods of one name or lacks a dependency, a declared child exceeds a limit or appears twice, two
-    ///   hooks of one key have the same id, or the node already has a hub with this id. Also rethrows errors from
+    ///   hooks of one key have the same id, entities have no store, or the node already has a hub with this id. Also
+    ///   rethrows errors from
     ///   `configure`. No hub is created, but kinds registered before the error stay known to the node, which can call
     ///   them.
     public init(
@@ -37,6 +38,7 @@ public final class Hub: Sendable {
         try id.validate()
         var configuration = HubConfiguration()
         try configure(&configuration)
+        let ownKinds = configuration.processes
         let jobs = try JobTable(addedTo: &configuration)
         try configuration.validate()
         // A store that belongs to one node needs a node name that stays the same across restarts.
@@ -61,6 +63,7 @@ public final class Hub: Sendable {
             configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
                 + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)
         try jobs?.checkBackfills(in: self)
+        if node.traits.weight > 0 { try configuration.requireStore(for: ownKinds) }
         try node.admit(runtime)
         jobs?.start(in: self)
     }
@@ -105,9 +108,9 @@ public final class Hub: Sendable {
     ///   - arguments: the initializer's arguments. A running or sleeping child keeps its original ones.
     ///   - metadata: its metadata, if a call starts it.
     ///   - tags: its tags, if a call starts it.
-    ///   - idle: the instance ends after this long without a call (up to 25% later). With a ``HubConfiguration/store``,
-    ///     the next call from any node wakes a ``Handover`` process with its state. Any other process starts fresh, and
-    ///     only through a reference like this one.
+    ///   - idle: the instance ends after this long without a call (up to 25% later). The next call from any node
+    ///     wakes a ``Handover`` process with its state, so without a ``HubConfiguration/store`` it stays awake. Any other
+    ///     process starts fresh, and only through a reference like this one.
     /// - Throws: ``HubError`` as ``process(_:as:)`` does, and if the child breaks a limit.
     public func process<P: HubProcess>(
         _ id: ChildID, as type: P.Type, orStart arguments: P.Arguments, metadata: [String: MetadataValue] = [:],

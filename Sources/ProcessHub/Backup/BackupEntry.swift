@@ -23,8 +23,8 @@ struct BackupEntry: Sendable {
         // A state's *due time* is when its next timer or outgoing call must wake the process. An unfinished restore has
         // saved this state without one. Make it due at once: the wake then computes the real time.
         if copy.isDormant { copy.state.due = Self.dueAtOnce }
-        // If its differences are damaged, the backup keeps what there is.
-        if let whole = try? copy.state.withoutDifferences() { copy.state = whole }
+        // If its frames are damaged, the backup keeps what there is.
+        if let whole = try? copy.state.compacted() { copy.state = whole }
         // The cached replies to callers, and the state's ancestry, mean nothing to the cluster that restores it.
         copy.state.mailbox.replies = []
         copy.state.mailbox.watermarks = []

@@ -37,7 +37,8 @@ public struct RestoreOptions: Hashable, Sendable {
     /// stay. It needs ``Existing/overwrite``, and cannot be combined with ``only`` or ``ids``.
     public var removesOthers: Bool
     /// Whether to restore only some processes of a hub with transactions, although that can leave half of one. Such a
-    /// hub needs it with ``only``, ``ids`` and ``Existing/keep``.
+    /// hub needs it with ``only``, ``ids`` and ``Existing/keep``. It also lets a restore replace states for good that
+    /// the hub has no room to set aside.
     public var force = false
 
     /// Creates options; by default, all processes are restored, and none of them may exist.
@@ -79,13 +80,13 @@ public struct BackupProgress: Hashable, Sendable {
     public internal(set) var givenUpSends = 0
     /// The states that the restore has replaced and set aside. See ``Hub/replacedStates()``.
     public internal(set) var statesSetAside = 0
-    /// The states that the restore has replaced for good, because they were unreadable or the hub had no room for them.
+    /// The states that the restore has replaced for good, because they were unreadable, or it was forced to.
     public internal(set) var statesLost = 0
     /// The restored entities whose ``Entity/expiry`` has passed since the backup. They are removed again.
     public internal(set) var expired = 0
-    /// The restored processes that have stopped since the backup, and may keep the idempotency keys of that time. A
-    /// restore that overwrites has none.
-    public internal(set) var withLaterKeys = 0
+
+    /// Those of ``statesLost`` that were readable. The restore then fails at its end, unless it is forced.
+    package internal(set) var readableStatesLost = 0
 
     package var warnings: [String] {
         let all = [
@@ -96,11 +97,6 @@ public struct BackupProgress: Hashable, Sendable {
                     + "or its answer method is told; see `phub set-aside`"
             ),
             (expired, "of the restored entities have expired since the backup, and are removed again"),
-            (
-                withLaterKeys,
-                "of the restored processes have stopped since the backup, and may keep their later idempotency keys. A "
-                    + "repeated command then gets its old answer, and changes nothing. --overwrite drops those keys"
-            ),
         ]
         return all.filter { $0.0 > 0 }.map { "\($0) \($1)" }
     }

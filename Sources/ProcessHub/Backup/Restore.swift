@@ -5,8 +5,9 @@ internal import HubWire
 
 /// What a restore asks a node to do with a batch of processes.
 package enum RestoreStep: String, CaseIterable, Sendable {
-    /// Fail if no member runs the kind of one of the processes.
+    /// Fail if no member runs the kind of one of the processes. In a closed hub, also fail if `stop` would drop sends.
     case check
+    /// Stop the processes and their outbox drainers. Unless the restore overwrites, stop only the drainers that have keys.
     case stop
     /// Save their states. The state of a process that may sleep is saved as *dormant*, without the time at which it is
     /// next due, so that it does not wake yet.
@@ -40,14 +41,13 @@ final class Restore {
     private var count = 0
     private var givenUp = 0
     /// How many overwritten states were set aside for an operator to put back, and how many could not be.
-    private var replaced = (setAside: 0, lost: 0)
-    /// How many restored processes will not be as the backup has them.
-    private var differing = (expired: 0, withLaterKeys: 0)
+    private var replaced = (setAside: 0, lost: 0, readableLost: 0)
+    /// How many restored entities have expired since the backup.
+    private var expiredCount = 0
     private var fraction = 0.0
     /// The hubs with restored processes that never sleep, and so must be started.
     private var starting: Set<HubID> = []
     private var hasDormant = false
-    private var drainersInFile: [HubID: Set<ChildID>] = [:]
     private let id = UInt64.random(in: 1 ... .max)
     private var closed: [HubID: Closing] = [:]
 
@@ -67,7 +67,7 @@ final class Restore {
     private var status: BackupProgress {
         BackupProgress(
             processes: count, fraction: fraction, givenUpSends: givenUp, statesSetAside: replaced.setAside,
-            statesLost: replaced.lost, expired: differing.expired, withLaterKeys: differing.withLaterKeys)
+            statesLost: replaced.lost, expired: expiredCount, readableStatesLost: replaced.readableLost)
     }
 
     private var existing: RestoreMachine.Existing {
@@ -80,6 +80,10 @@ final class Restore {
 
     func run() async throws -> BackupProgress {
         let hubs = try await check()
+        // Find out first whether all states fit, so that a refusal does not use up the room.
+        if options.existing == .overwrite, !options.force, wanted == nil {
+            try await preview(hubs, mayBeUnknown: true) { try checkRoom(for: $1) }
+        }
         var machine = RestoreMachine(existing)
         do {
             while let step = machine.step { machine.heard(try await perform(step, in: hubs)) }
@@ -117,7 +121,6 @@ final class Restore {
                 if kinds[name]?[entry.child.kind] == nil { kinds[name, default: [:]][entry.child.kind] = entry.head }
                 if entry.child.idle == nil { starting.insert(name) }
                 if entry.wakesByItself { hasDormant = true }
-                if entry.child.id.isDrainer { drainersInFile[name, default: []].insert(entry.child.id) }
                 missing.remove(entry.child.id)
                 sends.add(outbox: entry.copy.state.outbox)
             }
@@ -153,6 +156,10 @@ final class Restore {
             for name in hubs { closed[name] = try await site.close(name, for: id, options) }
             // Setting aside belongs to this step, because a failure here still opens the hubs again.
             if options.existing == .overwrite { try await setAside(in: hubs) }
+            // A resumed restore has passed this check, and may have restored outbox drainers since.
+            try await passOverStopped { hub, stopped in
+                if !isResumed(in: hub) { try await take(.check, stopped, in: hub) }
+            }
         case .clear: for name in hubs { try await clear(name) }
         case .stop:
             var stopped = 0
@@ -163,7 +170,9 @@ final class Restore {
                 for entry in entries { sends.restores(entry.child.id, of: name, to: entry.copy) }
             }
             for name in sends.wholeHubs.union(hubs).sorted() { try await findReceivers(in: name) }
-        case .save: try await saveAll()
+        case .save:
+            try await passOverStopped { try await take(.stop, $1, in: $0) }
+            try await saveAll()
         case .record where !starting.isEmpty:
             try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
         case .release where hasDormant:
@@ -248,29 +257,37 @@ final class Restore {
         return changed
     }
 
-    /// The processes that the restore writes, but that will not be as the backup has them.
-    private func differing(among entries: [BackupEntry], in hub: HubID) async throws -> (
-        expired: Set<ChildID>, withLaterKeys: Set<ChildID>
-    ) {
+    /// The entities that the restore writes, but that have expired since the backup.
+    private func expired(among entries: [BackupEntry], in hub: HubID) async throws -> Set<ChildID> {
         let wall = site.wall
-        let own = entries.filter { !$0.child.id.isSystem }
-        let expired = own.filter {
-            $0.copy.state.due ?? .max <= wall
+        let expired = entries.filter {
+            !$0.child.id.isSystem && $0.copy.state.due ?? .max <= wall
                 && (try? $0.copy.state.systemState())?.hasExpired(at: wall) == true
         }.map(\.child.id)
-        if options.existing == .overwrite { return (Set(expired), []) }
-        // A process that has stopped itself has left its keys to its outbox drainer.
-        let drainers = Set(try await find(own.map(\.child.id.drainer), in: hub)).subtracting(drainersInFile[hub] ?? [])
-        let stopped = own.map(\.child.id).filter { drainers.contains($0.drainer) }
-        let kept = try await find(expired + stopped, in: hub)
-        return (Set(expired).subtracting(kept), Set(stopped).subtracting(kept))
+        return Set(expired).subtracting(options.existing == .overwrite ? [] : try await find(expired, in: hub))
+    }
+
+    /// The processes that have stopped since the backup, and have left an outbox drainer. That may have the keys of
+    /// calls which the restored state lacks, and would answer their repeats. A restore that overwrites stops it anyway.
+    private func stopped(among entries: [BackupEntry], in hub: HubID) async throws -> Set<ChildID> {
+        let own = options.existing == .overwrite ? [] : entries.map(\.child.id).filter { !$0.isSystem }
+        let drainers = Set(try await find(own.map(\.drainer), in: hub))
+        let drained = own.filter { drainers.contains($0.drainer) }
+        return Set(drained).subtracting(try await find(drained, in: hub))
+    }
+
+    private func passOverStopped(_ body: (HubID, [BackupEntry]) async throws -> Void) async throws {
+        if options.existing == .overwrite { return }
+        try await pass(0.1...0.1) { hub, entries in
+            let ids = try await stopped(among: entries, in: hub)
+            if !ids.isEmpty { try await body(hub, entries.filter { ids.contains($0.child.id) }) }
+        }
     }
 
     private func saveAll() async throws {
         var batches: [(hub: HubID, bytes: [UInt8])] = []
         try await pass(0.3...0.8) { hub, entries in
-            let found = try await differing(among: entries, in: hub)
-            differing = (differing.expired + found.expired.count, differing.withLaterKeys + found.withLaterKeys.count)
+            expiredCount += try await expired(among: entries, in: hub).count
             batches += try await BackupEntry.batches(of: givingUpSends(of: entries, in: hub)).map { (hub, $0) }
             let bytes = batches.reduce(0) { $0 + $1.bytes.count }
             guard batches.count >= Self.overlap || bytes >= Limits.storeBatchBytes else { return }
@@ -341,10 +358,19 @@ final class Restore {
 extension Restore {
     /// Calls `show` with what the restore would do to each process, and writes nothing.
     func preview(_ show: (HubID, RestoreChange) throws -> Void) async throws {
+        try await preview(check(), mayBeUnknown: false, show)
+    }
+
+    /// - Parameter mayBeUnknown: whether to show nothing, instead of failing, if the node cannot compare.
+    private func preview(_ hubs: [HubID], mayBeUnknown: Bool, _ show: (HubID, RestoreChange) throws -> Void)
+        async throws
+    {
         var rooms: [HubID: ReplacementRoom] = [:]
-        try await compare(with: check()) { hub, comparison, entries in
-            let differing = try await differing(among: entries, in: hub)
+        try await compare(with: hubs) { hub, comparison, entries in
+            let expired = try await expired(among: entries, in: hub)
+            let stopped = try await stopped(among: entries, in: hub)
             guard let comparison else {
+                if mayBeUnknown { return }
                 let why = "this node runs an earlier release, which cannot show what a restore would change"
                 throw HubError(.refused, why, outcome: .notExecuted)
             }
@@ -353,23 +379,27 @@ extension Restore {
                     change = RestoreChange(ChildID(change.id), options.existing == .keep ? .keep : .refuse)
                 }
                 if let bytes = change.bytes { change.isSetAside = rooms[hub, default: comparison.room].take(bytes) }
-                if differing.expired.contains(ChildID(change.id)) { change.hasExpired = true }
-                if differing.withLaterKeys.contains(ChildID(change.id)) { change.keepsLaterKeys = true }
+                if expired.contains(ChildID(change.id)) { change.hasExpired = true }
+                if stopped.contains(ChildID(change.id)) { change.dropsLaterKeys = true }
                 try show(hub, change)
             }
         }
     }
 
-    /// Has the hubs keep the states that the restore will overwrite. A restore of chosen processes fails if there is no
-    /// room for one.
+    /// Throws if the restore would replace a state for good, and is not forced to.
+    private func checkRoom(for change: RestoreChange) throws(HubError) {
+        guard change.lacksRoom, !options.force else { return }
+        let why = "no room is left to set \(change.id) aside: make some with `phub set-aside discard-replaced`"
+        throw HubError(.tooLarge, why + ", or take a backup and then pass --force", outcome: .notExecuted)
+    }
+
+    /// Has the hubs keep the states that the restore will overwrite.
     private func setAside(in hubs: [HubID]) async throws {
         try await compare(with: hubs) { _, comparison, _ in
-            if wanted != nil, let change = comparison?.processes.first(where: \.lacksRoom) {
-                let why = "no room is left to set \(change.id) aside: make some with `phub set-aside discard-replaced`"
-                throw HubError(.tooLarge, why, outcome: .notExecuted)
-            }
+            for change in comparison?.processes ?? [] { try checkRoom(for: change) }
             replaced.setAside += comparison?.processes.count(where: \.isSetAside) ?? 0
             replaced.lost += comparison?.processes.count(where: \.isLost) ?? 0
+            replaced.readableLost += comparison?.processes.count { $0.isLost && !$0.isUnreadable } ?? 0
         }
     }
 

@@ -35,9 +35,10 @@ package struct RestoreChange: Codable, Sendable {
     /// How the current state differs from the backup's. Only a preview fills in this and `losses`.
     package var difference: StateDifference?
     package var losses: Losses?
-    /// See ``BackupProgress/expired`` and ``BackupProgress/withLaterKeys``. Only a preview sets them.
+    /// See ``BackupProgress/expired``. Only a preview sets this and the next.
     package var hasExpired: Bool?
-    package var keepsLaterKeys: Bool?
+    /// The process has stopped since the backup, and any idempotency keys that it has left are dropped.
+    package var dropsLaterKeys: Bool?
 
     init(_ id: ChildID, _ action: Action) {
         self.id = id.rawValue
@@ -46,11 +47,10 @@ package struct RestoreChange: Codable, Sendable {
 
     /// Whether the process's current state cannot be put back: it is unreadable, was still changing, or was not set
     /// aside.
-    package var isLost: Bool { isUnreadable || isBusy || (bytes != nil && !isSetAside) }
+    package var isLost: Bool { isUnreadable || isBusy || lacksRoom }
 
-    /// Whether the state was not set aside because the hub has too many such states. A large state does not count: the
-    /// store may have refused it, and discarding others would not help.
-    var lacksRoom: Bool { !isSetAside && bytes ?? .max < Limits.largeRecordBytes }
+    /// Whether the state was not set aside, because the hub has too many such states or the store has refused its size.
+    package var lacksRoom: Bool { bytes != nil && !isSetAside }
 }
 
 /// A node's answer when it compares a batch of a backup with the hub.

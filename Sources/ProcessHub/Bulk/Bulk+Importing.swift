@@ -19,10 +19,11 @@ extension Bulk {
         var faultCount = 0
         var result = BulkResult()
         while faults.isEmpty || isDryRun, var (batch, found) = try await file.nextBatch() {
-            if !found.isEmpty, !isDryRun { batch.exactRows = [] }
+            if !found.isEmpty, !isDryRun { batch.checkedRows = [] }
             let answer = try await step(batch)
-            guard answer.isExact == true else {
-                let why = "this node runs ProcessHub 1.5, whose import misreads some values; choose another with --via"
+            guard answer.isChecked == true else {
+                let why =
+                    "this node runs a ProcessHub before 2.0, whose import misreads some values; choose another with --via"
                 throw HubError(.unknownMethod, why, outcome: done.created == 0 ? .notExecuted : .unknown)
             }
             found += answer.faults
@@ -65,7 +66,7 @@ private struct ImportFile {
     init(_ file: BulkFile, _ options: ImportOptions) {
         self.file = file
         self.options = options
-        reader = RowReader(longestRow: BulkLimits.lineBytes, keyColumn: options.keyColumn)
+        reader = RowReader(longestRow: BulkLimits.lineBytes, keyColumn: options.keyHeader)
     }
 
     var name: String { file.name }
@@ -87,20 +88,22 @@ private struct ImportFile {
         if isOver, let fault { faults.append(fault) }
         let batch = ImportBatch(
             header: reader.header, delimiter: reader.delimiter.map { String(Unicode.Scalar($0)) }, options: options,
-            exactRows: taken.filter { $0.fault == nil })
+            checkedRows: taken.filter { $0.fault == nil })
         return (batch, faults + repeatedKeys(in: batch))
     }
 
     /// Passes over a row without a key, which the node will report.
     private mutating func repeatedKeys(in batch: ImportBatch) -> [RowReader.Fault] {
-        let column = batch.header.flatMap { RowReader.index(of: options.keyColumn, among: $0.cells) }
+        let column = batch.header.flatMap { RowReader.index(of: options.keyHeader, among: $0.cells) }
         return batch.rows.compactMap { row in
             var key = column.flatMap { row.cells.dropFirst($0).first }
             if column == nil, case .object(let parts)? = try? StateJSON(parsing: row.cells[0].utf8) {
-                key = StateJSON.key(in: parts, column: options.keyColumn)
+                key = StateJSON.key(in: parts, column: options.keyHeader)
             }
-            guard let key, !key.isEmpty, !keys.insert(XXHash64.hash(key, seed: seed)).inserted else { return nil }
-            let why = "\(options.keyColumn): an earlier line has \"\(key.capped(bytes: 64))\" too"
+            guard let key = key.map({ options.spelled(key: $0) }), !key.isEmpty,
+                !keys.insert(XXHash64.hash(key, seed: seed)).inserted
+            else { return nil }
+            let why = "\(options.keyHeader): an earlier line has \"\(key.capped(bytes: 64))\" too"
             return RowReader.Fault(line: row.line, reason: why)
         }
     }

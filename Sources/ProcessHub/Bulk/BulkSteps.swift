@@ -19,8 +19,6 @@ package struct BulkPage: Codable, Sendable {
     /// The entities that a preview would erase, or whose exported states are too large to import.
     package var ids: [String]?
     package var details: BulkDetails?
-    /// For an erasure, whether stopped entities of the kind leave a history.
-    package var keepsHistory: Bool?
 
     package init(count: Int = 0, next: String? = nil) {
         self.count = count

@@ -24,6 +24,11 @@ struct ErasedPage: Codable {
         self.owner = owner
         self.failedIn = failedIn
     }
+
+    /// Whether an erasure answers for it. That of a whole kind answers for all.
+    func belongs(to erasure: BulkErasure) -> Bool {
+        erasure.terms.conditions.isEmpty || owner ?? erasure.owner == erasure.owner
+    }
 }
 
 extension Hub {
@@ -36,18 +41,18 @@ extension Hub {
         return try await finish(entityType(of: kind))
     }
 
-    /// Goes through the records up to the next that the erasure answers for. That of a whole kind answers for all.
+    /// Goes through the records up to the next that the erasure answers for.
     func finishPages<E>(_ erasure: BulkErasure, as run: UInt64, after position: String?, _ reader: EntityReader<E>)
         async throws -> BulkPage
     {
         let kind = reader.table.set.kind
-        let reported = try await failed(in: run, of: kind)
+        let reported = try await recorded(of: kind) { $0.failedIn == run }
         let helpsUntil = Clock.elapsed().advanced(by: BulkLimits.othersTime)
         var (step, details) = (BulkPage(), BulkDetails())
         for (name, page) in try await erasedPages(of: kind) where name.rawValue > position ?? "" && page.failedIn != run
         {
             let ids = page.keys.map { ChildID(entity: $0, of: kind) }.filter { !reported.contains($0) }
-            let isOwn = erasure.terms.conditions.isEmpty || page.owner ?? erasure.owner == erasure.owner
+            let isOwn = page.belongs(to: erasure)
             guard !erasure.isPreview, isOwn || Clock.elapsed() < helpsUntil else {
                 details.unfinished += ids.count
                 continue
@@ -91,9 +96,9 @@ extension Hub {
         return false
     }
 
-    /// The entities that a run has tried in vain so far.
-    func failed(in run: UInt64, of kind: ProcessKind) async throws -> Set<ChildID> {
-        let own = try await erasedPages(of: kind).filter { $0.page.failedIn == run }
+    /// The entities of some records.
+    func recorded(of kind: ProcessKind, where isChosen: (ErasedPage) -> Bool) async throws -> Set<ChildID> {
+        let own = try await erasedPages(of: kind).filter { isChosen($0.page) }
         return Set(own.flatMap(\.page.keys).map { ChildID(entity: $0, of: kind) })
     }
 

@@ -8,7 +8,6 @@ internal import Synchronization
 package struct BulkErasure: Sendable {
     /// Without conditions, it is for the whole kind.
     package var terms: QueryTerms
-    package var includesStopped = false
     package var cancelsActivities = false
     /// Whether the steps only name what they would erase.
     package var isPreview = false
@@ -67,7 +66,6 @@ extension Hub {
         let reader = try EntityReader(type, in: runtime)
         let cursor = try ErasureCursor(text)
         let query = try QueryMachine<Bool>(erasure.terms, of: reader.table.set)
-        if erasure.includesStopped { try reader.refuseSecrets(in: erasure.terms) }
         var page: BulkPage
         switch cursor.phase {
         case .matches:
@@ -81,9 +79,9 @@ extension Hub {
                     return true
                 }
             }
-            page.next = cursor.text(at: found.next, or: erasure.includesStopped ? .stopped : .records)
+            page.next = cursor.text(at: found.next, or: .stopped)
         case .stopped:
-            let found = try await findStopped(query, at: cursor, reader)
+            let found = try await findStopped(query, for: erasure, at: cursor, reader)
             page = try await erase(found, erasure, as: cursor.run, of: reader.table.set.kind) {
                 try await !reader.exists($0)
             }
@@ -129,16 +127,21 @@ extension Hub {
     }
 
     /// The next entities that have stopped, and whose history ends with a state that matches.
-    private func findStopped<E>(_ query: QueryMachine<Bool>, at cursor: ErasureCursor, _ reader: EntityReader<E>)
+    ///
+    /// A kind that no longer keeps a history may have the remains of one. What cannot be searched there is no failure.
+    private func findStopped<E>(
+        _ query: QueryMachine<Bool>, for erasure: BulkErasure, at cursor: ErasureCursor, _ reader: EntityReader<E>
+    )
         async throws -> Found
     {
-        guard let history = runtime.storedHistory, runtime.hasWholeHistories else { return Found() }
+        guard let history = runtime.storedHistory else { return Found() }
         let kind = reader.table.set.kind
         let page = try await usingStore {
             try await history.entities(
                 of: kind, after: cursor.position.map { ChildID($0) }, limit: BulkLimits.erasedPage)
         }
-        let skipped = try await stored(among: page.ids, reader).union(failed(in: cursor.run, of: kind))
+        // The last phase finishes the entities that are half erased.
+        let skipped = try await stored(among: page.ids, reader).union(recorded(of: kind) { $0.belongs(to: erasure) })
         let (ids, failed) = try await each(
             page.ids.filter { !skipped.contains($0) }, atOnce: BulkLimits.concurrency.erasures
         ) { id in
@@ -152,9 +155,26 @@ extension Hub {
                 let why = "\(id) has stopped, and may match: its last state cannot be read"
                 throw HubError(.undecodableResult, why, outcome: .notExecuted)
             }
-            return query.accepts(values)
+            // A history has a fresh entity's value in place of a secret, which says nothing.
+            var known = query.terms
+            known.conditions.removeAll { reader.field($0.field, mayDependOn: reader.secrets.adding(past.omitted)) }
+            guard try QueryMachine<Bool>(known, of: query.fields).accepts(values) else { return false }
+            guard known.conditions.count == query.terms.conditions.count else {
+                let why =
+                    "\(id) has stopped, and may match: a condition may depend on a secret, which its history lacks"
+                throw HubError(
+                    .invalidConfiguration, why + ". Erase it by its id, or by other fields", outcome: .notExecuted)
+            }
+            return true
         }
-        return Found(ids: ids, unreadable: failed.map(BulkFailure.init), next: page.next?.rawValue)
+        var failures = failed.map(BulkFailure.init)
+        if !runtime.hasWholeHistories, page.next == nil {
+            let why =
+                "the stopped entities of \(kind) cannot all be found, because each node has a directory of its own"
+            let error = HubError(.invalidConfiguration, why + ": erase them by their ids", outcome: .notExecuted)
+            failures.append(BulkFailure(ChildID(kind.rawValue), error))
+        }
+        return Found(ids: ids, unreadable: keepsHistory(of: kind) ? failures : [], next: page.next?.rawValue)
     }
 
     /// Erases those of the found entities that pass a last check, and keeps a record of each that is left half erased.
@@ -231,17 +251,12 @@ extension EntityReader {
         }
     }
 
-    /// Throws if a condition may depend on a secret. A history has a fresh entity's value there, which could match.
-    fileprivate func refuseSecrets(in terms: QueryTerms) throws(HubError) {
-        guard !secrets.paths.isEmpty else { return }
+    fileprivate func field(_ number: Int, mayDependOn secrets: SecretProperties) -> Bool {
+        if secrets.paths.isEmpty { return false }
         let stored = Set(PropertyPaths.of(E.State.self) ?? [])
-        for field in terms.conditions.map({ table.declared[$0.field] }) {
-            // A key path prints as `\State.login?.name`. What is computed can depend on all of the value that has it.
-            var steps = "\(field.path)".split { ".?!".contains($0) }.dropFirst()
-            while !steps.isEmpty, !stored.contains(steps.joined(separator: ".")) { steps.removeLast() }
-            guard secrets.overlap(steps.joined(separator: ".")) else { continue }
-            let why = "the field \(field.name) may depend on a secret, which the histories of stopped entities lack"
-            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
-        }
+        // A key path prints as `\State.login?.name`. What is computed can depend on all of the value that has it.
+        var steps = "\(table.declared[number].path)".split { ".?!".contains($0) }.dropFirst()
+        while !steps.isEmpty, !stored.contains(steps.joined(separator: ".")) { steps.removeLast() }
+        return secrets.overlap(steps.joined(separator: "."))
     }
 }

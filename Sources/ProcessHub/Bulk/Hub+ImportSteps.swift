@@ -14,7 +14,8 @@ extension Hub {
     func importBatch<E: Entity>(_ batch: ImportBatch, of type: E.Type, isDryRun: Bool) async throws -> ImportAnswer {
         let reader = try EntityReader(type, in: runtime)
         let kind = reader.table.set.kind
-        let form = ImportForm<E>(kind, initial: await reader.fresh(ChildID(entity: "", of: kind)), for: batch, on: node)
+        let form = try ImportForm<E>(
+            kind, initial: await reader.fresh(ChildID(entity: "", of: kind)), for: batch, on: node)
         var answer = ImportAnswer()
         func check<Value>(_ row: RowReader.Row, _ read: () throws -> Value) -> Value? {
             do { return try read() } catch {

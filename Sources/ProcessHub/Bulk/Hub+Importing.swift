@@ -12,7 +12,7 @@ extension Hub {
     ///   - type: the kind of the entities.
     ///   - path: JSON lines as ``Query/export(to:isolation:progress:)`` writes them, flat rows of JSON, or CSV with
     ///     a header. A line may have 8 MiB, and its state 1 000 000 bytes when it is stored.
-    ///   - options: the column of the keys, and the decimal mark.
+    ///   - options: what the file does not tell, such as the column of the keys.
     ///   - dryRun: whether to check all lines and create nothing.
     ///   - isolation: the actor on which `progress` runs: the caller's.
     ///   - progress: is called after every few hundred lines.

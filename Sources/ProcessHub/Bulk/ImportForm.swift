@@ -13,9 +13,8 @@ struct ImportForm<E: Entity> {
 
     private let kind: ProcessKind
     private let codec: Codec
+    private let options: ImportOptions
     private let keyColumn: String
-    /// Whether a cell of the batch is empty. A program that writes null that way means `NULL` as a text.
-    private let hasEmptyCell: Bool
     /// Has the settings for all rows.
     private let decoder: ImportDecoder
     /// The properties of the initial state; `nil` unless it is a struct.
@@ -25,15 +24,17 @@ struct ImportForm<E: Entity> {
     /// The properties that the type reads, by their ``RowReader/name(ofColumn:)``.
     private var properties: [String: [String]] = [:]
 
-    init(_ kind: ProcessKind, initial state: E.State?, for batch: ImportBatch, on node: Node) {
+    init(_ kind: ProcessKind, initial state: E.State?, for batch: ImportBatch, on node: Node) throws {
         self.kind = kind
         codec = node.calls.stateCodec
-        keyColumn = (batch.options ?? ImportOptions()).keyColumn
-        hasEmptyCell = batch.rows.contains { $0.cells.contains("") }
+        options = batch.options ?? ImportOptions()
+        keyColumn = options.keyHeader
         let numbers: NumberText.Convention =
-            batch.options?.decimalMark.map { $0 == .point ? .point : .comma }
+            options.decimalMark.map { $0 == .point ? .point : .comma }
             ?? (batch.delimiter ?? "," == "," ? .likelyPoint : .unknown)
-        decoder = ImportDecoder(json: .null, actorSystem: node.actorSystem, numbers: numbers)
+        decoder = ImportDecoder(
+            json: .null, actorSystem: node.actorSystem, numbers: numbers, zone: try options.zone(),
+            spellUUID: options.uuidCase.map { spelling in { spelling.spell($0) } })
         guard case .object(let values)? = state.flatMap({ try? StateJSON(encoding: $0) }) else { return }
         initial = values
         required = values.filter { name, _ in
@@ -45,7 +46,9 @@ struct ImportForm<E: Entity> {
     }
 
     private func decoder(of json: StateJSON, _ reading: ImportDecoder.Reading) -> ImportDecoder {
-        ImportDecoder(json: json, actorSystem: decoder.actorSystem, reading: reading, numbers: decoder.numbers)
+        var fresh = decoder.reading(json, reading)
+        fresh.audit = ImportDecoder.Audit()
+        return fresh
     }
 
     /// Throws if the JSON has a property that the state, which was decoded from it, lacks. A decoder skips such a key.
@@ -57,11 +60,24 @@ struct ImportForm<E: Entity> {
         }
     }
 
+    /// Returns a key as the program spells it.
+    private func spelled(_ key: String, isExported: Bool = false) throws -> String {
+        guard isExported || options.uuidCase != nil || key == options.spelled(key: key, in: .upper) else {
+            let why = "has a UUID in lower case, and Swift's uuidString is in upper case"
+            let advice = "say which the program uses, with --uuid-case upper or lower"
+            throw StateJSON.fault("\(keyColumn): \"\(key.capped(bytes: 64))\" \(why); \(advice)")
+        }
+        return options.spelled(key: key)
+    }
+
     /// - Parameter missing: the paths of the properties that were taken from the initial state.
     private func entity(_ key: String, _ state: E.State, without missing: [[String]]) throws -> Imported {
         guard !key.isEmpty else { throw StateJSON.fault("\(keyColumn): it is empty") }
         let id = ChildID(entity: key, of: kind)
-        do { try id.validate() } catch { throw StateJSON.fault("\(keyColumn): \(error.message)") }
+        do {
+            try id.validate()
+            try key.checkComposed("it")
+        } catch { throw StateJSON.fault("\(keyColumn): \(error.message)") }
         var bytes = try codec.encode(state)
         if !missing.isEmpty {
             let tree = try ValueTree(decoding: bytes, limits: ValueLimits(elements: Limits.stateBytes))
@@ -79,19 +95,21 @@ extension ImportForm {
         let extra = parts.keys.filter { !["key", "state", "stateVersion"].contains($0) }.min()
         // A table may have a column "state" too.
         let isNested = if case .object? = parts["state"] { true } else { parts["stateVersion"] != nil }
-        guard let json = parts["state"], properties["state"] == nil || (extra == nil && isNested) else {
+        let mayBeColumn = properties["state"] != nil || !options.namedHeaders.isEmpty
+        guard let json = parts["state"], !mayBeColumn || (extra == nil && isNested) else {
             let names = parts.keys.sorted()
-            let columns = try columns(in: names)
-            guard !names.contains(where: { RowReader.name(ofColumn: $0).isEmpty }) else {
-                throw StateJSON.fault("a column has no name")
-            }
+            let columns = try columns(in: names, isWholeTable: false)
+            guard names.indices.allSatisfy(columns.isNamed) else { throw StateJSON.fault("a column has no name") }
             return try entity(try key(in: parts), cells: names.compactMap { parts[$0] }, under: columns)
         }
         if let extra {
             let rule = #"a line with "state" may only have "key" and "stateVersion" besides"#
             throw StateJSON.fault("\(rule), and not \"\(extra.capped(bytes: 64))\"")
         }
-        let key = try key(in: parts)
+        guard options.namedHeaders.isEmpty else {
+            throw StateJSON.fault(#"--column and --skip are for tables, and not for a line with "state""#)
+        }
+        let key = try spelled(key(in: parts), isExported: parts["stateVersion"] != nil)
         guard let written = parts["stateVersion"] else { return try entity(key, json, isExported: false) }
         guard case .literal(let digits) = written, let version = Int(digits), version >= 0 else {
             throw StateJSON.fault("stateVersion: it must be a whole number")
@@ -128,10 +146,18 @@ extension ImportForm {
     }
 
     private func key(in parts: [String: StateJSON]) throws -> String {
-        guard let key = StateJSON.key(in: parts, column: keyColumn) else {
-            throw StateJSON.fault("\(keyColumn): a line needs it, with a text or a whole number")
-        }
-        return key
+        if let key = StateJSON.key(in: parts, column: keyColumn) { return key }
+        let why =
+            switch StateJSON.value(in: parts, column: keyColumn) {
+            case nil: "a line needs it, with a text or a whole number"
+            case .object(let inner)?:
+                "it is an object\(inner.keys.min().map { " with \"\($0.capped(bytes: 64))\"" } ?? ""); "
+                    + "put the text or the whole number that it holds in its place"
+            case .array?: "it is a list, and must be a text or a whole number"
+            case .literal(let word)?, .string(let word)?:
+                "it is \(word.capped(bytes: 64)), and must be a text or a whole number"
+            }
+        throw StateJSON.fault("\(keyColumn): \(why)")
     }
 
     /// - Returns: `nil` if the kind has no `migrate`, so that the rules for added and removed properties apply.
@@ -179,64 +205,100 @@ extension ImportForm {
     struct Columns {
         var key: Int
         /// For each column, its property. The key's column may have none, and one without a name has none.
-        var properties: [String?]
+        var properties: [String?] = []
+        var skipped: Set<Int> = []
+
+        /// Whether the header or the options say what a column is for.
+        func isNamed(_ index: Int) -> Bool {
+            index == key || skipped.contains(index) || (index < properties.count && properties[index] != nil)
+        }
     }
 
-    /// Checks the header of a CSV file, or the names in a flat row of JSON.
-    func columns(in header: [String]) throws -> Columns {
+    /// Checks the header of a CSV file, or the names in a flat row of JSON, which may lack some columns.
+    func columns(in header: [String], isWholeTable: Bool = true) throws -> Columns {
         guard let key = RowReader.index(of: keyColumn, among: header) else {
             throw StateJSON.fault("there is no column \"\(keyColumn)\"; name the keys' column with --key")
         }
         guard initial != nil else {
             throw StateJSON.fault(#"columns need a state that is a struct; write lines with "key" and "state""#)
         }
+        let (names, named) = try applyOptions(to: header, isWholeTable: isWholeTable)
+        var skipped = named
         var seen: Set<String> = []
-        let found = try header.enumerated().map { index, text -> String? in
+        var unknown: [String] = []
+        let found = try names.enumerated().map { index, text -> String? in
             let name = RowReader.name(ofColumn: text)
-            if name.isEmpty { return nil }
-            let column = "the column \"\(text.capped(bytes: 64))\""
+            if name.isEmpty || skipped.contains(index) { return nil }
+            let column = "\"\(text.capped(bytes: 64))\""
             let like = properties[name] ?? []
             let property = like.count == 1 ? like[0] : like.first { $0 == text }
-            guard seen.insert(property ?? name).inserted else { throw StateJSON.fault("\(column) is there twice") }
-            guard property != nil || index == key else {
-                let known = properties.values.joined().sorted().joined(separator: ", ")
-                throw StateJSON.fault("\(column) is no property of \(kind), which has: \(known)")
+            if property == nil, index != key, name != RowReader.name(ofColumn: names[key]) {
+                if options.skippedColumns?.contains("*") == true, text == header[index] {
+                    skipped.insert(index)
+                } else {
+                    unknown.append(column)
+                }
+            } else if !seen.insert(property ?? name).inserted {
+                throw StateJSON.fault("the column \(column) is there twice")
             }
             return property
         }
-        return Columns(key: key, properties: found)
+        guard let first = unknown.first else { return Columns(key: key, properties: found, skipped: skipped) }
+        let known = properties.values.joined().sorted().joined(separator: ", ").capped(bytes: 256)
+        let others = unknown.count > 1 ? ". The same goes for \(unknown.dropFirst().joined(separator: ", "))" : ""
+        let advice = "rename it with --column HEADER=property, or leave it out with --skip HEADER"
+        throw StateJSON.fault("the column \(first) is no property of \(kind), which has: \(known); \(advice)\(others)")
+    }
+
+    /// The columns' names after the renames, and the indices of those that are left out.
+    private func applyOptions(to header: [String], isWholeTable: Bool) throws -> (names: [String], skipped: Set<Int>) {
+        func indices(of wanted: String) throws -> [Int] {
+            let name = RowReader.name(ofColumn: wanted)
+            let like = header.indices.filter { RowReader.name(ofColumn: header[$0]) == name }
+            guard !like.isEmpty || !isWholeTable || wanted == "*" else {
+                throw StateJSON.fault("--column or --skip names \"\(wanted.capped(bytes: 64))\", which is no column")
+            }
+            return header.contains(wanted) ? like.filter { header[$0] == wanted } : like
+        }
+        var names = header
+        for (old, new) in (options.columns ?? [:]).sorted(by: { $0.key < $1.key }) {
+            for index in try indices(of: old) { names[index] = new }
+        }
+        return (names, Set(try (options.skippedColumns ?? []).flatMap(indices)))
     }
 
     func entity(in row: RowReader.Row, of batch: ImportBatch, under columns: Columns) throws -> Imported {
         let header = batch.header?.cells ?? []
-        let width = 1 + max(columns.key, columns.properties.lastIndex { $0 != nil } ?? 0)
+        let width = 1 + (columns.properties.indices.last(where: columns.isNamed) ?? 0)
         guard row.cells.count >= width else {
             throw StateJSON.fault("it has \(row.cells.count) cells, and the header \(width)")
         }
-        if let stray = row.cells.indices.first(where: { index in
-            !row.cells[index].isEmpty && index != columns.key && (index >= width || columns.properties[index] == nil)
-        }) {
+        if let stray = row.cells.indices.first(where: { !row.cells[$0].isEmpty && !columns.isNamed($0) }) {
             throw StateJSON.fault("cell \(stray + 1) has no header; name or remove its column, or quote its text")
         }
         let quoted = Set(row.quoted ?? [])
-        for index in 0..<width where !quoted.contains(index) {
-            let name = index == columns.key ? keyColumn : columns.properties[index] ?? ""
-            let mayBeNull = !hasEmptyCell && index != columns.key && required[name] == nil
-            let doubt = row.cells[index].doubt(
-                isKey: index == columns.key, hasTabs: batch.delimiter == "\t", mayBeNull: mayBeNull)
-            guard let doubt else { continue }
-            throw StateJSON.fault("\(name): \"\(row.cells[index].capped(bytes: 64))\" \(doubt), or put it in quotes")
+        // Databases put a text in quotes if it looks like their null. Where all is in quotes, they tell nothing.
+        let quotesAll = batch.header?.quoted?.count ?? 0 >= header.count && quoted.count >= width
+        let cells = try row.cells.prefix(width).enumerated().map { index, text -> StateJSON in
+            guard let name = index == columns.key ? keyColumn : columns.properties[index] else { return .null }
+            func fault(_ why: String) -> HubError { StateJSON.fault("\(name): \"\(text.capped(bytes: 64))\" \(why)") }
+            let mayBeNull = quotesAll || !quoted.contains(index)
+            if mayBeNull, text == options.null ?? "" { return ImportDecoder.emptyCell }
+            if mayBeNull, options.null == nil, ["NULL", "null", #"\N"#].contains(text) {
+                throw fault("may be a database's null; pass --null '\(text)' if it is, or --null '' if it is a text")
+            }
+            if !quoted.contains(index),
+                let doubt = text.doubt(isKey: index == columns.key, hasTabs: batch.delimiter == "\t")
+            {
+                throw fault("\(doubt), or put it in quotes")
+            }
+            return .string(text)
         }
-        let names = header.lazy.map { RowReader.name(ofColumn: $0) }
-        if zip(names, row.cells).allSatisfy({ $0 == RowReader.name(ofColumn: $1.filter { $0 != "\u{FEFF}" }) }) {
+        if zip(header, row.cells).allSatisfy({ RowReader.name(ofColumn: $0) == RowReader.name(ofColumn: $1) }) {
             throw StateJSON.fault("it repeats the header; remove it")
         }
-        // Databases write `""` for an empty text, and nothing for null. Where all is in quotes, `""` is both.
-        let quotesAll = batch.header?.quoted?.count ?? 0 >= header.count && quoted.count >= width
-        let cells = row.cells.prefix(width).enumerated().map { index, text in
-            text.isEmpty && (quotesAll || !quoted.contains(index)) ? ImportDecoder.emptyCell : .string(text)
-        }
-        return try entity(row.cells[columns.key], cells: cells, under: columns)
+        let key = cells[columns.key] == ImportDecoder.emptyCell ? "" : row.cells[columns.key]
+        return try entity(key, cells: cells, under: columns)
     }
 
     private func entity(_ key: String, cells: [StateJSON], under columns: Columns) throws -> Imported {
@@ -245,14 +307,13 @@ extension ImportForm {
         let decoder = decoder(of: .object(values.merging(initial ?? [:]) { own, _ in own }), .table)
         let state = try E.State(from: decoder)
         try checkUnread(in: decoder, of: state)
-        return try entity(key, state, without: required.keys.filter { values[$0] == nil }.map { [$0] })
+        return try entity(spelled(key), state, without: required.keys.filter { values[$0] == nil }.map { [$0] })
     }
 }
 
 extension String {
     /// Why this cell, which has no quotes, may not mean what it says, and what to do; `nil` if it does.
-    fileprivate func doubt(isKey: Bool, hasTabs: Bool, mayBeNull: Bool) -> String? {
-        if self == #"\N"# || (mayBeNull && self == "NULL") { return "may be a database's null; leave the cell empty" }
+    fileprivate func doubt(isKey: Bool, hasTabs: Bool) -> String? {
         if hasTabs, zip(utf8, utf8.dropFirst()).contains(where: { $0 == 0x5C && #"\bfnrtv"#.utf8.contains($1) }) {
             return "may have an escape of a database's text format; export the table as CSV"
         }
@@ -274,12 +335,16 @@ extension String {
 extension StateJSON {
     /// The key of a line; `nil` unless it has a text or a whole number in that column.
     static func key(in parts: [String: StateJSON], column: String) -> String? {
-        let names = parts[column] == nil ? parts.keys.sorted() : [column]
-        switch RowReader.index(of: column, among: names).flatMap({ parts[names[$0]] }) {
+        switch value(in: parts, column: column) {
         case .string(let text)?: return text
         case .literal(let digits)? where Int128(digits) != nil: return digits
         default: return nil
         }
+    }
+
+    fileprivate static func value(in parts: [String: StateJSON], column: String) -> StateJSON? {
+        let names = parts[column] == nil ? parts.keys.sorted() : [column]
+        return RowReader.index(of: column, among: names).flatMap { parts[names[$0]] }
     }
 
     /// Renames the property at a path, or drops it, as a ``FormerProperty`` does in a stored state.

@@ -21,7 +21,7 @@ extension Query {
         return HubError(.invalidConfiguration, why, outcome: .notExecuted)
     }
 
-    /// Writes all matches to a file, whatever the limit and the order, and wakes none. See <doc:ImportingAndExporting>.
+    /// Writes all matches to a file, whatever the order, and wakes none. See <doc:ImportingAndExporting>.
     ///
     /// Each line is JSON with a `key`, a `stateVersion` and a `state`, which includes its ``Entity/secretProperties``.
     /// Calls go on meanwhile, so the lines are not from one instant. The node logs a warning that counts the timers,
@@ -32,7 +32,7 @@ extension Query {
     ///   - isolation: the actor on which `progress` runs: the caller's.
     ///   - progress: is called after each page, with the number of entities so far.
     /// - Returns: the number of entities.
-    /// - Throws: ``HubError``, as a query does, even with ``allowingGaps()``.
+    /// - Throws: ``HubError``, as a query does, even with ``allowingGaps()``, or if more match than a ``limit(_:)``.
     ///   ``HubError/Code/unencodableResult`` if an import would read a state differently, for example because this
     ///   release lacks one of its properties. The error names such entities and the unreadable ones. The others are
     ///   then in a file with `.incomplete` after its name.
@@ -41,11 +41,15 @@ extension Query {
         to path: String, isolation: isolated (any Actor)? = #isolation, progress: (Int) -> Void = { _ in }
     ) async throws -> Int {
         let hub = hub
-        var terms = try unsorted.run(limit: 1).terms
+        var terms = try unsorted.run(limit: limit).terms
+        var count = 0
         let result = try await Bulk.export(to: path, progress: progress) { cursor, limit in
             terms.cursor = cursor
             terms.limit = limit
-            return try await hub.exportPage(of: E.self, terms)
+            let page = try await hub.exportPage(of: E.self, terms)
+            count += page.count + (page.failures?.count ?? 0)
+            guard count <= chosenLimit ?? .max else { throw limitExceeded(by: "an export") }
+            return page
         }
         for warning in result.exportWarnings { runtime.logger.warning("\(warning)", metadata: ["kind": "\(E.kind)"]) }
         return result.count
@@ -53,23 +57,23 @@ extension Query {
 
     /// Erases all matches, as ``Hub/erase(_:_:deadline:cancellingActivities:)`` does. See <doc:ErasingData>.
     ///
+    /// That includes the stopped entities whose history ends with a match.
+    ///
     /// It passes over the matches once, so an entity that begins to match meanwhile may stay. Each is checked again
     /// just before its erasure, but a call can still come between the two. After an error or a crash, repeat it with
     /// the same conditions. It then finishes the entities that are half erased, although they no longer match.
     ///
     /// - Parameters:
     ///   - wholeKind: must be `true` if the query has no condition.
-    ///   - includingStopped: whether to erase the stopped entities whose last state matches, too. This reads the
-    ///     histories of the whole kind. No condition may then depend on ``Entity/secretProperties``.
     ///   - cancellingActivities: whether to give up the entities' activities instead of waiting for them.
     ///   - isolation: the actor on which `progress` runs: the caller's.
     ///   - progress: is called after each page, with the number of entities so far.
     /// - Returns: the number of matches that were erased.
     /// - Throws: ``HubError``, as a query does, or if more match than a ``limit(_:)``. If the erasure of some entities
-    ///   fails, or they cannot be read and may match, it erases the others, and then throws an error that names them.
+    ///   fails, or it cannot tell whether they match, it erases the others, and then throws an error that names them.
     @discardableResult
     public func eraseAll(
-        wholeKind: Bool = false, includingStopped: Bool = false, cancellingActivities: Bool = false,
+        wholeKind: Bool = false, cancellingActivities: Bool = false,
         isolation: isolated (any Actor)? = #isolation, progress: (Int) -> Void = { _ in }
     ) async throws -> Int {
         let hub = hub
@@ -78,7 +82,6 @@ extension Query {
             let why = "a query of \(E.kind) has no condition: add one, or write eraseAll(wholeKind: true)"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
-        erasure.includesStopped = includingStopped
         erasure.cancelsActivities = cancellingActivities
         if let chosenLimit {
             var preview = erasure

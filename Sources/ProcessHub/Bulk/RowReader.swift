@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// Splits a file of JSON objects or CSV (RFC 4180) into rows, a piece at a time.
 ///
 /// The file is JSON if a line begins with a brace or a bracket before a header was found. The header of CSV is the first
@@ -51,7 +53,9 @@ package struct RowReader: Sendable {
 
     private let longestRow: Int
     private let keyColumn: String
-    private var encoding = FileEncoding()
+    /// The start of the file, until it is long enough for ``FileSignatures``.
+    private var start: [UInt8]? = []
+    private var decoder = TextDecoder()
     /// `nil` for JSON, and until it is found.
     package private(set) var header: Row?
     package private(set) var delimiter: UInt8?
@@ -77,9 +81,11 @@ package struct RowReader: Sendable {
         self.keyColumn = keyColumn
     }
 
-    /// A header without letter case, spaces, hyphens and underscores, so that `Is late` names `isLate`.
+    /// The letters and digits of a header in lower case, so that `Body (HTML)` names `bodyHTML`. A header that has
+    /// none, such as `#`, is its own name.
     static func name(ofColumn header: String) -> String {
-        header.lowercased().filter { !$0.isWhitespace && $0 != "-" && $0 != "_" }
+        let name = header.lowercased().filter { $0.isLetter || $0.isNumber }
+        return name.isEmpty ? header.filter { !$0.isWhitespace } : name
     }
 
     /// The index of the column with this very name, or else of the first with a like one.
@@ -90,13 +96,28 @@ package struct RowReader: Sendable {
 
     /// Takes the next piece of the file, and adds the rows that it completes. An empty piece ends the file.
     package mutating func read(_ piece: [UInt8], into rows: inout [Row]) throws(Fault) {
-        for byte in try encoding.utf8(of: piece) { try take(byte, into: &rows) }
+        start? += piece
+        guard start?.count ?? .max >= FileSignatures.longestBytes || piece.isEmpty else { return }
+        if let advice = start.flatMap(FileSignatures.advice) { throw fault(advice) }
+        try decode(start.take() ?? piece, into: &rows)
         guard piece.isEmpty else { return }
-        guard !encoding.isWithinCharacter else { throw fault("the file ends within a character") }
+        guard decoder.text(of: [], isLast: true) != nil else {
+            throw fault("the file ends within a character; is it cut off, or not saved as UTF-8?")
+        }
         guard place != .quoted else { throw fault("a quote is not closed") }
         guard json?.isInArray != true else { throw fault("the array is not closed; is the file cut off?") }
         try endRow(into: &rows)
         if header == nil, json == nil, !titles.isEmpty { throw noHeader }
+    }
+
+    private mutating func decode(_ bytes: [UInt8], into rows: inout [Row]) throws(Fault) {
+        if let text = decoder.text(of: bytes, isLast: false) {
+            for byte in text.utf8 { try take(byte, into: &rows) }
+            return
+        }
+        guard bytes.count > 1 else { throw fault("it is neither UTF-8 nor UTF-16; save the file as UTF-8") }
+        // Read up to the bad byte, so that the error names its line.
+        for byte in bytes { try decode([byte], into: &rows) }
     }
 
     private func fault(_ reason: String) -> Fault { Fault(line: row.line, reason: reason) }
@@ -165,7 +186,7 @@ package struct RowReader: Sendable {
         case (.afterQuote, true):
             cell.append(byte)
             place = .quoted
-        case _ where byte == delimiter: try endCell()
+        case _ where byte == delimiter: endCell()
         case (.afterQuote, _) where byte == Self.space, (.closed, _) where byte == Self.space: place = .closed
         // A title is not written by the rules of CSV.
         case (.afterQuote, false) where header != nil, (.closed, _) where header != nil:
@@ -176,7 +197,7 @@ package struct RowReader: Sendable {
         }
     }
 
-    private mutating func endCell() throws(Fault) {
+    private mutating func endCell() {
         let isQuoted = place == .afterQuote || place == .closed
         let index = widths.row
         widths.row += 1
@@ -188,9 +209,7 @@ package struct RowReader: Sendable {
             }
             return
         }
-        guard var text = String(validating: cell, as: UTF8.self) else {
-            throw fault("it is neither UTF-8 nor UTF-16; save the file as UTF-8")
-        }
+        var text = String(decoding: cell, as: UTF8.self)
         // A cell that is filled up to the width of a padded name is aligned with it.
         if !isQuoted, text.last == " ", let name = header?.cells[index],
             skipsSpaces || (name.last == " " && name.count == text.count)
@@ -203,7 +222,7 @@ package struct RowReader: Sendable {
     }
 
     private mutating func endRow(into rows: inout [Row]) throws(Fault) {
-        try endCell()
+        endCell()
         defer { startRow() }
         let filled = row.cells.count { !$0.allSatisfy(\.isWhitespace) }
         if filled == 0 && row.fault == nil || isFenced && row.cells == ["```"] { return }
@@ -227,14 +246,17 @@ package struct RowReader: Sendable {
     private mutating func takeHeader(filled: Int) throws(Fault) {
         guard row.fault == nil else { throw fault("it has more than \(Self.most.columns) columns") }
         let first = row.cells[0]
-        guard Self.index(of: keyColumn, among: row.cells) != nil else {
+        // Punctuation does not count in a name, so a comment such as `# key` would pass for the header.
+        let isComment = ["sep=", "```", "# ", "//"].contains(where: first.hasPrefix)
+        guard
+            Self.index(of: keyColumn, among: Array(row.cells.dropFirst(isComment ? 1 : 0))) != nil || first == keyColumn
+        else {
             guard titles.count < Self.most.titles else { throw noHeader }
             // Excel may name the delimiter, and a file that was pasted from Markdown has a fence.
             if first == "sep=" || (first.hasPrefix("sep=") && first.utf8.count == 5) {
                 namedDelimiter = delimiter ?? first.utf8.last
             }
             isFenced = isFenced || first.hasPrefix("```")
-            let isComment = ["sep=", "```", "# ", "//"].contains(where: first.hasPrefix)
             return titles.append((row.line, isComment ? 0 : filled))
         }
         // Sorting a file moves its header among the rows, and those above it must not be lost.

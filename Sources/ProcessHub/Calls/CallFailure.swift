@@ -13,7 +13,7 @@ extension HubError.Code {
         case .processStopped: "the process was stopped"
         case .cancelled: "the caller was cancelled"
         case .tooLarge: "the call exceeds the frame size limit"
-        case .partitioned: "the host has no quorum, or lost its ownership lease"
+        case .partitioned: "the host \(HubError.lacksQuorum)"
         case .expired: "the process no longer remembers the request"
         case .connectionLost: "the connection was lost; the call may or may not have been executed"
         case .replyGone: "executed, and its reply was dropped"
@@ -67,8 +67,7 @@ extension HubError {
         case .cancelled:
             self.init(.cancelled, "\(call): cancelled", outcome: outcome)
         case .partitioned:
-            self.init(
-                .partitioned, "\(call): the node has no quorum, or lost its ownership lease", outcome: outcome)
+            self.init(.partitioned, "\(call): the node \(Self.lacksQuorum)", outcome: outcome)
         case .expired:
             self.init(.expired, "\(call): the process no longer remembers the request", outcome: outcome)
         case .unknown:
@@ -77,4 +76,9 @@ extension HubError {
             self.init(.replyGone, "\(call): executed, and its reply was dropped", outcome: .executed)
         }
     }
+}
+
+extension HubError {
+    static let lacksQuorum =
+        "has no quorum, or has lost its ownership lease. If the missing nodes are gone for good, run `phub reset-size`"
 }

@@ -198,7 +198,7 @@ final class CallSender: NodePart, Sendable {
             if let known = home?.routing(for: missed, in: call.id.hub) {
                 return known == .unknownProcess ? absent(nil) : known
             }
-            let id = missed.onlyForgets ? call.id : startable(call)
+            let id = missed.mayCreate ? startable(call) : call.id
             switch home?.wakeIfPossible(id, calledAt: missed.calledAt, priority: call.priority) ?? .unknown {
             case .underWay: return .noHost
             case .unknown: return absent(nil)
@@ -209,15 +209,14 @@ final class CallSender: NodePart, Sendable {
             }
         }
         guard let route = entry.route else {
-            // The process has no host. Fail at once if it will not get one: it is backing off or quarantined after a
-            // trap, its state cannot be read, or no node is left to take it.
+            // The process has no host. Fail at once if it will not get one in time: it has trapped or failed, its state
+            // cannot be read, or no node is left to take it.
             if let penalty = penalties.penaltyOnInstances(of: call.id, entry.kind) {
                 return absent(HubError(penalty, call.place, outcome: .notExecuted))
             }
             let plain = ProcessID(hub: call.id.hub, child: call.id.child)
-            if table.registryEntry(plain)?.failures ?? 0 > 0, let why = home?.whyUnreadable(plain) {
-                let why = "\(call.place): the process could not start: \(why)"
-                return absent(HubError(.startFailed, why, outcome: .notExecuted))
+            if let known = table.registryEntry(plain), let refusal = home?.refusal(of: call, toFailed: known) {
+                return absent(refusal)
             }
             return home?.hasNoSuccessor(call.id) == true ? absent(nobodyTakes(call)) : .noHost
         }

@@ -143,6 +143,7 @@ final class CallServer: NodePart, Sendable {
 
     func enter(_ call: WireCall, _ mode: CallMode, isTracked: Bool, at now: Instant) {
         guard call.instance.isOwned else { return refuse(call, .partitioned, .none) }
+        admitDueTimers(of: call.instance)
         let (admission, epoch) = call.instance.arrive(
             call.turn, from: .wire(call.request, mode), chain: call.chain, priority: call.priority, waiter: .wire(call),
             at: now)

@@ -12,7 +12,7 @@ extension CallDriver {
     ///
     /// No turn waits for a cast, so it carries no call chain and cannot re-enter a mailbox.
     func cast(_ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, _ frame: CallFrame) async throws {
-        if testHooks?.callsAreRemote != true, let instance = table.instance(id) {
+        if testHooks?.callsAreRemote != true, !method.passesObjects, let instance = table.instance(id) {
             let deadline = frame.limit ?? Clock.elapsed().advanced(by: callDeadline)
             if server.pause.isOn, let refusal = await server.waitOutPause(until: deadline) {
                 throw HubError(refused: refusal, "\(id).\(method.name)", outcome: .notExecuted)
@@ -50,6 +50,7 @@ extension CallServer {
         }
         if let refusal = penalties.refusal(by: instance) { throw refusal }
         guard instance.stateOnly == nil else { return false }
+        admitDueTimers(of: instance)
         let turn = mintTurn()
         cast.arm(deadlines.add(.action { self.expire(cast, turn, of: instance) }, at: cast.deadline))
         let now = Clock.elapsed()

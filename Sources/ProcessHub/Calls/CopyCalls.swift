@@ -34,8 +34,8 @@ extension HubError {
     init(uncopied call: String, _ loss: CopyLoss) {
         let (code, why): (Code, String) =
             switch loss {
-            case .ended: (.processStopped, "the process ended before its state was replicated")
-            case .partitioned: (.partitioned, "its side of the cluster lost quorum before its state was replicated")
+            case .ended: (.processStopped, "the process ended before its state was saved")
+            case .partitioned: (.partitioned, "its side of the cluster lost quorum before its state was saved")
             case .notStored(let why): (.notStored, why)
             case .reverted(let why): (.unsavableState, "the process returns to its last saved state, because \(why)")
             }
@@ -174,6 +174,11 @@ extension CallDriver {
             guard instance.kind.kind == method.kind else { throw server.wrongKind(instance, method) }
             guard instance.admits(method.name) else { throw HubError(passive: target.id, method.name) }
             note(instance, in: target)
+            if method.passesObjects {
+                let bytes = try sender.encode(arguments, for: instance.id, method)
+                return try await sender.callRemotely(
+                    instance.id, method, bytes, frame, to: instance.id.hub.isOfCopies ? name : nil)
+            }
             if try await server.callLocally(instance, method, arguments, result, frame) { return nil }
         }
         if target.node != nil { throw HubError(refused: .notHere, "\(target.id)", outcome: .notExecuted) }

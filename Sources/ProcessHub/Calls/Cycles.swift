@@ -92,6 +92,7 @@ extension CallDriver {
             case .local(let continuation): continuation.resume(returning: .failed(error))
             case .wire(let call): server.answer(call, .error(error))
             case .cast(let cast): server.drop(cast)  // No turn waits for a cast.
+            case .timers: break
             }
         }
         return []

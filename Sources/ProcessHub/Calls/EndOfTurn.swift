@@ -42,8 +42,9 @@ extension CallServer {
         let systemStateEnd = systemState?.turnEnds()
 
         // 2. Let the mailbox count the turn, cache its reply, and admit the next calls. A turn that has changed the
-        //    system state counts as a change, even if its method only reads.
-        let method = systemStateEnd?.isChanged == true ? nil : scope.method
+        //    system state, or found an unsaved state, counts as a change even if its method only reads.
+        let needsSave = instance.info.entity?.needsSave.exchange(false, ordering: .relaxed) == true
+        let method = needsSave || systemStateEnd?.isChanged == true ? nil : scope.method
         let finished = instance.finish(
             scope.id, method: method, isAwaited: isAwaited, call: remote?.call, reply: remote?.answer.stored)
 
@@ -101,6 +102,12 @@ extension CallServer {
 // MARK: - Calls that wait in a mailbox
 
 extension CallServer {
+    /// Puts the timers that are due into the mailbox. Call this just before a call enters it.
+    @inline(__always)
+    func admitDueTimers(of instance: Instance) {
+        if let due = instance.dueTimers { instance.admit(mintTurn(), for: due) }
+    }
+
     /// Runs the turns that a mailbox has admitted.
     ///
     /// - Returns: with `exceptFirstRemote`, the first remote call, which the caller must run.
@@ -111,6 +118,7 @@ extension CallServer {
             switch instance.takeWaiter(of: turn.id) {
             case .local(let continuation): continuation.resume(returning: .run)
             case .cast(let cast): run(cast, turn: turn.id, in: instance)
+            case .timers(let due): instance.owner.systemStates?.fire(due, as: turn.id, in: instance)
             case .wire(let call): if exceptFirstRemote, first == nil { first = call } else { run(call) }
             case nil: break
             }
@@ -149,6 +157,7 @@ extension CallServer {
         case .local(let continuation): continuation.resume(returning: .refused(refusal))
         case .wire(let call): answer(call, .refusal(refusal))
         case .cast(let cast): drop(cast)
+        case .timers: break
         }
     }
 }

@@ -13,11 +13,11 @@ internal import Synchronization
 // needs `supervise` around its methods, as for an entity's rollback.
 extension CallDriver {
     func makeEnvironment(
-        _ dependencies: Dependencies, _ interceptors: [any CallInterceptor], store: (any HubStore)?, swapsHot: Bool
+        _ dependencies: Dependencies, _ interceptors: [any CallInterceptor], store: (any HubStore)?
     ) -> HubEnvironment {
         let all = (testHooks?.interceptors ?? []) + interceptors
         if !all.isEmpty { server.hasInterceptors.store(true, ordering: .relaxed) }
-        return HubEnvironment(dependencies: dependencies, interceptors: all, store: store, swapsHot: swapsHot)
+        return HubEnvironment(dependencies: dependencies, interceptors: all, store: store)
     }
 
     // MARK: The caller's side
@@ -113,6 +113,7 @@ extension CallServer {
         do {
             try await supervise(method, of: instance, isCall: false) {
                 try await chain(around: method, of: instance, isCast: false).run {
+                    OnceCall.current?.hasRun.store(true, ordering: .relaxed)
                     _ = try await method.call(on: instance.actor, bytes: bytes, codec: codec)
                 }
             }

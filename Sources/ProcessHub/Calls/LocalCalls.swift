@@ -64,7 +64,8 @@ extension CallDriver {
         if let target = frame.copyTarget, target.id == id {
             return try await callCopy(target, method, arguments, result, frame)
         }
-        if !isIntercepted || testHooks?.callsAreRemote != true, let instance = table.instance(id) {
+        if !isIntercepted || testHooks?.callsAreRemote != true, !method.passesObjects, let instance = table.instance(id)
+        {
             guard instance.kind.kind == method.kind else { throw server.wrongKind(instance, method) }
             // The fast path: the mailbox is free, and the call needs neither a task of its own nor a wait for a save.
             if !frame.boundsLocalTurns, instance.copies?.isSynchronous != true, !instance.mayInterrupt(method),
@@ -127,6 +128,11 @@ extension CallServer {
     func enterAtOnce(_ id: ProcessID, as type: any DistributedActor.Type) throws -> LocalTurn? {
         let frame = CallFrame.current
         try frame.purpose?.transaction?.refuse("use withLocal", instead: "add a distributed method to the transaction")
+        if case .key? = frame.purpose?.sort {
+            let why = "\(id): a repeat would run the closure of withLocal again"
+            let fix = "call a distributed method, or use withLocal outside withIdempotencyKey"
+            throw HubError(.invalidConfiguration, "\(why): \(fix)", outcome: .notExecuted)
+        }
         guard let instance = try instance(id, as: type), let scope = admit(frame, to: instance) else {
             return nil
         }
@@ -155,14 +161,18 @@ extension CallServer {
         let limit = frame.limit
         if let limit, limit <= Clock.elapsed() { return nil }
         guard !pause.isOn, instance.isOwned, (outer?.depth ?? 0) < Limits.chainTurns else { return nil }
-        guard instance.stateOnly == nil, !penalties.bars(instance) else { return nil }
+        guard instance.stateOnly == nil, !penalties.bars(instance), instance.dueTimers == nil else { return nil }
         let scope = TurnScope(mintTurn(), inside: outer, limit: limit, of: instance.info, method)
         guard case .run = instance.admit(scope.id) else { return nil }
         return scope
     }
 
     /// Waits until the mailbox admits a local call. The caller then runs the turn, and ends it with `leave`.
-    func enter(_ instance: Instance, _ frame: CallFrame, _ method: MethodPlan? = nil) async throws -> Entry {
+    ///
+    /// - Parameter isCall: `false` for a turn of the hub's own, which does not wait for due timers.
+    func enter(_ instance: Instance, _ frame: CallFrame, _ method: MethodPlan? = nil, isCall: Bool = true) async throws
+        -> Entry
+    {
         let outer = frame.turn
         let limit = frame.limit
         if let limit, limit <= Clock.elapsed() {
@@ -175,6 +185,7 @@ extension CallServer {
         guard instance.isOwned else { return try elsewhere(.partitioned, instance) }
         if let refusal = penalties.refusal(by: instance) { throw refusal }
         guard instance.stateOnly == nil else { return .elsewhere }
+        if isCall { admitDueTimers(of: instance) }
         let scope = TurnScope(mintTurn(), inside: outer, limit: limit, of: instance.info, method)
         var admission = instance.admit(scope.id)
         var chain: [TurnID] = []

@@ -187,9 +187,9 @@ protocol Home: AnyObject, Sendable {
     func isStoreSilent(_ hub: HubID) -> Bool
     /// Whether the node or hub is shutting down, and no member takes the process.
     func hasNoSuccessor(_ id: ProcessID) -> Bool
-    /// Why a process that keeps failing cannot start with its host's release. Waiting callers are notified when that
-    /// becomes known.
-    func whyUnreadable(_ id: ProcessID) -> String?
+    /// The error for a call that would wait in vain for a process that has failed. Waiting callers are notified when
+    /// more becomes known.
+    func refusal(of call: RemoteCall, toFailed entry: RegistryEntry) -> HubError?
     /// The turns and the `terminate` that must end on this node before the process gets its next instance.
     func lastTurns(of id: ProcessID) -> [TurnID]
 }

@@ -46,7 +46,7 @@ extension CallSender {
     func call(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, for purpose: CallPurpose, _ frame: CallFrame
     ) async throws -> [UInt8]? {
-        if case .keep = purpose.sort { try checkIsFirst(method, of: purpose, frame) }
+        if case .keep = purpose.sort { try checkIsFirst(method, of: purpose) }
         switch purpose.sort {
         case .keep(id):
             let call = SavedCall(method.name, try encode(arguments, for: id, method), values: CallValues.bytes)
@@ -217,6 +217,7 @@ extension CallServer {
             let result = try await OnceCall.$current.withValue(current) { try await invoke(call) }
             answer = self.answer(with: result, to: call)
         } catch {
+            if error is RetryLater { current.asksForRetry.store(true, ordering: .relaxed) }
             answer = failure(error, of: call)
         }
         return finish(call, once, current, with: answer, in: systemState)
@@ -278,6 +279,11 @@ extension CallServer {
         case .expired:
             let why = "\(call.place): the idempotency key is older than those that the process remembers"
             return .error(HubError(.expired, why, outcome: .unknown))
+        case .full:
+            let why =
+                "\(call.place): the process remembers \(Limits.keys) idempotency keys that do not say when they were made"
+            let fix = "pass `born:` to withIdempotencyKey, or the header Idempotency-Key-Born"
+            return .error(HubError(.overloaded, "\(why): \(fix)", outcome: .notExecuted))
         case .busy:
             return .error(HubError(.overloaded, "\(call.place): an earlier attempt still runs", outcome: .unknown))
         }
@@ -302,6 +308,7 @@ extension CallServer {
         _ call: WireCall, _ once: Once, _ current: OnceCall, with answer: Answer, in systemState: SystemStateCell
     ) -> Answer {
         var answer = answer
+        var once = once
         var isFinal = false
         switch answer {
         case .result: isFinal = !call.method.isStep || current.hasRun.load(ordering: .relaxed)
@@ -313,10 +320,31 @@ extension CallServer {
         // The result of a send is stored only if the sender has an answer method that reads it.
         let isFault = if case .failure(.hub, _) = answer { true } else { false }
         if isFinal, once.awaitsCommit, isFault || !once.wantsAnswer { answer = .result([]) }
+        if !isFinal, mayHaveChangedState(call, before: answer, current) {
+            // A repeat would change the state again, so it gets this error instead.
+            isFinal = true
+            if case .send(let id, _, _) = once {
+                once = .send(id, wantsAnswer: true)
+                answer = .error(HubError(failedHalfway: call.place, answer.summary))
+            }
+        }
         let reply = isFinal ? answer.stored : nil
         let end = self.wall
         systemState.state.withLock { $0.scheduler.finish(once, keeping: reply, at: end) }
         return answer
+    }
+
+    /// Whether a method has thrown whose changes stay. Only the calls of an entity are undone.
+    private func mayHaveChangedState(_ call: WireCall, before answer: Answer, _ current: OnceCall) -> Bool {
+        let kind = call.instance.kind
+        if current.asksForRetry.load(ordering: .relaxed) { return false }
+        if intercepts, !current.hasRun.load(ordering: .relaxed) { return false }
+        // Without a handover, the changes end with the instance.
+        guard kind.entity == nil, !kind.kind.isSystem, kind.handover != nil || !call.instance.isEnding else {
+            return false
+        }
+        if case .failure(.hub(let failure), _) = answer { return failure.outcome == .unknown }
+        return true
     }
 
     /// Gives the scheduler the report of an activity.
@@ -359,13 +387,12 @@ extension CallServer {
         }
     }
 
-    /// Runs `body` as a turn that no caller waits for. Call this in a task of its own, which `task` cancels.
-    ///
-    /// - Returns: whether the turn was admitted.
-    func runTurn(
-        in instance: Instance, of method: MethodPlan?, in task: TurnHandle, for time: Duration, _ body: () async -> Void
-    ) async -> Bool {
-        guard let turn = await ownTurn(in: instance, of: method) else { return false }
+    /// Runs `body` as an admitted turn that no caller waits for. Call this in a task of its own, which `task` cancels.
+    func run(
+        _ turn: TurnID, in instance: Instance, of method: MethodPlan?, _ limit: (task: TurnHandle, time: Duration),
+        _ body: () async -> Void
+    ) async {
+        let (task, time) = limit
         let end = Clock.elapsed().advanced(by: time)
         let scope = TurnScope(turn, inside: nil, limit: end, of: instance.info, method)
         let timer = method.map { method in
@@ -379,18 +406,28 @@ extension CallServer {
         await CallFrame.$current.withValue(CallFrame(in: scope)) { await body() }
         if let timer { deadlines.cancel(timer) }
         endTurn(scope, of: instance, isAwaited: method != nil)
-        return true
     }
 
     /// Gets a turn that no caller has asked for, even if the process is about to stop; `nil` if that is refused.
-    private func ownTurn(in instance: Instance, of method: MethodPlan?) async -> TurnID? {
+    func ownTurn(in instance: Instance, of method: MethodPlan?) async -> TurnID? {
         if instance.readMailbox({ $0.isRetired }) {
             let turn = mintTurn()
             return instance.isOwned && instance.admitOwn(turn) ? turn : nil
         }
         var frame = CallFrame()
         frame.leastUrgency = .background
-        guard case .entered(let turn)? = try? await enter(instance, frame, method) else { return nil }
+        guard case .entered(let turn)? = try? await enter(instance, frame, method, isCall: false) else { return nil }
         return turn.scope.id
+    }
+}
+
+extension Answer {
+    /// What a method has thrown, for a dead letter.
+    fileprivate var summary: String {
+        switch self {
+        case .failure(.thrown(let type), _): type
+        case .failure(.described(let type, let text), _): "\(type): \(text)".capped(bytes: Limits.shownBytes / 2)
+        default: "it was cancelled"
+        }
     }
 }

@@ -11,7 +11,8 @@ extension CallSender {
         for row in rows {
             let id = ProcessID(hub: hub, child: row.child)
             table.publish(
-                row.content, of: id, isComing: row.isComing, failures: row.failures, isUnregistered: row.isUnregistered)
+                row.content, of: id, isComing: row.isComing, failures: row.failures, failedOn: row.failedOn,
+                isUnregistered: row.isUnregistered)
         }
         // Check after writing, so a call that starts waiting concurrently either sees the row or is notified.
         guard waiting.hasCallersOfProcesses else { return }

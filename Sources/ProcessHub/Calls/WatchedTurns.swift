@@ -6,8 +6,8 @@ internal import Logging
 internal import Synchronization
 
 // Wraps the methods of kinds that need more than a plain call. An entity's call is atomic: it is committed if the
-// method returns, and rolled back if it throws. In a debug build, a method that is declared read-only is checked for
-// changes. A call-back is committed with the call that it re-enters.
+// method returns, and rolled back if it throws. A call-back is committed with the call that it re-enters. In a debug
+// build, a method of any other process that is declared read-only is checked for changes.
 
 extension InstanceInfo {
     /// Runs `body` on the entity's running call, if the current code is part of that call.
@@ -53,6 +53,7 @@ extension CallServer {
             defer { instance.info.entity?.callBackEnded() }
             return try await body()
         }
+        defer { watchForChanges(afterCallOf: instance) }
         // A call postpones the entity's expiry. Allow for this node's clock being behind.
         if isCall, let expiry = entity.expiry, case let wall = wall.later(by: context.clocks.dispute.later) {
             systemState(of: instance.info, instance.kind).state.withLock {
@@ -60,7 +61,7 @@ extension CallServer {
             }
         }
         do {
-            if instance.kind.checksReads { try await check(method, of: instance, body) } else { try await body() }
+            try await body()
             if Task.isCancelled, let refusal = refusal(ofCancelled: method, of: instance) {
                 discard()
                 throw refusal
@@ -143,15 +144,15 @@ extension CallServer {
 }
 
 extension CallSender {
-    /// Reports a second call in the closure of a timer or a send, which can record only one. An entity gets an error.
+    /// Refuses a second call in the closure of a timer or a send, which can record only one. It forgets the first call's
+    /// kind, so that the timer or send fails even if the closure ignores the error.
     ///
     /// The first call normally ends the closure by throwing. A second is reached only if the closure ignores errors, or
     /// in an entity, where a recorded call without a result returns normally.
-    func checkIsFirst(_ method: MethodPlan, of purpose: CallPurpose, _ frame: CallFrame) throws(HubError) {
+    func checkIsFirst(_ method: MethodPlan, of purpose: CallPurpose) throws(HubError) {
         guard let first = purpose.result.withLock({ $0.kept?.method }) else { return }
+        purpose.result.withLock { $0.kind = nil }
         let text = "the closure of a timer or a send calls \(method.name) after \(first), but only one call is kept"
-        let kind = (frame.turn?.process?.instance ?? Placement.current?.process)?.kind
-        kind?.warn(.secondCall, logger, text, fix: "give each call a timer or a send of its own")
-        if kind?.entity != nil { throw HubError(.invalidConfiguration, text, outcome: .notExecuted) }
+        throw HubError(.invalidConfiguration, text + ": give each a timer or a send of its own", outcome: .notExecuted)
     }
 }

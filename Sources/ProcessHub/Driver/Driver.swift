@@ -171,6 +171,9 @@ final class Driver<M: Machine>: Sendable {
 
     /// Reads the machine's state between batches.
     func inspect<R: Sendable>(_ body: (borrowing M) -> R) -> R { core.withLock { body($0.machine) } }
+
+    /// Whether all posted events have been handled, and their effects performed.
+    var isIdle: Bool { inbox.withLock { !$0.isDriven && $0.events.isEmpty } }
 }
 
 // MARK: - Driving

@@ -36,12 +36,12 @@ struct Meters: Sendable {
         /// Two diverged states of one process were found. The one that was not chosen is kept for an operator to
         /// inspect.
         case stateSetAside = "states_set_aside"
-        /// An idempotency key was forgotten before its time.
-        case forgottenKey = "forgotten_keys"
+        /// A replaced instance had changes that it had not answered, and that the shared store refused.
+        case refusedStateDropped = "refused_states"
         /// A send was abandoned. It is kept as a dead letter.
         case deadLetter = "dead_letters"
-        /// A dead letter had to make room for a later one.
-        case droppedDeadLetter = "dropped_dead_letters"
+        /// The hub had no room for a dead letter, which waits in its sender's outbox.
+        case refusedDeadLetter = "refused_dead_letters"
         /// A job has skipped a scheduled run, because its previous run had not ended.
         case skippedJobRun = "skipped_job_runs"
         case transaction = "transactions"

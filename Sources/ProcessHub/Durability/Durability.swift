@@ -244,11 +244,12 @@ extension Durability: DurabilityDelegate {
         }
     }
 
-    /// Returns how long the child may be idle before it sleeps. An entity takes that from its kind as declared now, and
-    /// never sleeps without a store.
+    /// Returns how long the child may be idle before it sleeps. An entity takes that from its kind as declared now. A
+    /// process with a state never sleeps without a store.
     private func idleTime(of child: Child, _ kind: KindPlan) -> Duration? {
+        if storage == nil, kind.handover != nil { return nil }
         guard let entity = kind.entity, child.idle != nil else { return child.idle }
-        return storage == nil ? nil : entity.idle
+        return entity.idle
     }
 
     /// Returns the error for a start that is refused because memory is full.

@@ -47,6 +47,7 @@ final class DurabilityLog: Sendable {
             meters.count(.stateSetAside)
             logger.warning(
                 "the history of a process had forked, and one state was set aside", metadata: Self.facts(entry))
+        case .refusedStateDropped: meters.count(.refusedStateDropped)
         case .asideDropped(let entry):
             logger.error("too many states are set aside in memory: the oldest is lost", metadata: Self.facts(entry))
         case .tooFewNodes(let processes):

@@ -13,24 +13,39 @@ extension HubStorage {
         }
     }
 
-    /// Looks at the next child that has chunks, and deletes those that a crash has left behind. They may hold data that
-    /// its state has removed since.
+    /// Looks at the next chunk. If a crash has left it behind, deletes its child's unused chunks. They may hold data
+    /// that the state has removed since.
     ///
     /// - Returns: the name to go on after; `nil` at the end.
     func tidyChunks(after last: ChildID?) async throws -> ChildID? {
         guard let chunk = try await page(of: StoredForm.chunks(of: hub), after: last, limit: 1)?.first else {
             return nil
         }
-        guard !chunk.value.isEmpty, let child = JournalRun.child(ofChunk: chunk.key.child) else {
-            return chunk.key.child
+        if chunk.value.isEmpty { return chunk.key.child }
+        let (id, isCut) = JournalRun.child(ofChunk: chunk.key.child)
+        guard !isCut else {
+            try await deleteUnusedChunks(ofIDsAfter: id)
+            return max(chunk.key.child, ChildID(id + "\u{2}"))
         }
+        let child = ChildID(id)
         // Without a state, the chunk may belong to a first save in flight.
-        if let state = try await reader.read([key(.state(child))]).first, let head = try? head(in: state),
-            !head.chunks(of: child).contains(chunk.key.child)
-        {
+        if let state = try await reader.read([key(.state(child))]).first, let head = try? head(in: state) {
+            let used = head.runs.map { $0.chunks(0..<$0.count, of: child) }
+            if let end = used.first(where: { $0.contains(chunk.key.child) })?.last { return end }
             try await deleteUnusedChunks(of: child)
         }
-        return ChildID(JournalRun.start(of: child) + "~")
+        return max(chunk.key.child, ChildID(JournalRun.start(of: child) + "~"))
+    }
+
+    /// Tidies all children whose ids begin with `prefix` and go on.
+    private func deleteUnusedChunks(ofIDsAfter prefix: String) async throws {
+        var last = ChildID(prefix)
+        while true {
+            let own = try await records(after: last).prefix { $0.key.child.rawValue.utf8.starts(with: prefix.utf8) }
+            guard let end = own.last else { return }
+            for state in own where (try? head(in: state)) != nil { try await deleteUnusedChunks(of: state.key.child) }
+            last = end.key.child
+        }
     }
 
     /// Deletes the chunks that are older than the child's stored state and not part of it. The node that wrote them

@@ -111,7 +111,7 @@ final class IdleWatch: Sendable {
             .action(action), at: Clock.elapsed().advanced(by: Limits.quietBeforePassivation))
     }
 
-    /// Closes the mailbox of an instance that may fall asleep without a last save.
+    /// Closes the mailbox of an instance that may fall asleep without a last save. Look for a change of its state first.
     ///
     /// - Returns: whether it passivates.
     func passivate(_ instance: Instance) -> Bool {
@@ -121,7 +121,8 @@ final class IdleWatch: Sendable {
         let turns = instance.readMailbox { $0.version }
         let isIdle = Idleness.mayPassivate(
             quiet: manualClock == nil ? stream.quiet : idleness.quiet(turns: turns, at: now),
-            isBusy: stream.hasWaiters || hasWork(instance),
+            isBusy: stream.hasWaiters || hasWork(instance)
+                || instance.info.entity?.needsSave.load(ordering: .relaxed) == true,
             hasDifferences: instance.info.systemState?.state.withLock { $0.scheduler.differences.isOpen } == true,
             isSaved: driver.inspect { $0.isSaved(stream.id, changed: stream.changed) })
         return isIdle && instance.state.withLock { $0.life.passivate(after: turns) }
@@ -161,9 +162,18 @@ final class IdleWatch: Sendable {
         let finding = idleness.poll(
             turns: turns, isBusy: isInTurn || hasWork(instance),
             isSaved: driver.inspect { $0.isSaved(stream, changed: changed) }, isUrgent: isUrgent, at: now)
-        // Passivate where possible: many last saves at once would delay the calls of the entities that stay.
-        if finding == .sleeps, isUrgent { _ = passivate(instance) }
-        if finding == .sleeps { instance.post(.idled) } else { watched.withLock { $0[stream]?.idleness = idleness } }
+        if finding != .sleeps {
+            watched.withLock { $0[stream]?.idleness = idleness }
+        } else if isUrgent, mayPassivate {
+            // Passivate where possible: many last saves at once would delay the calls of the entities that stay.
+            Task.detached {
+                await self.instances.calls.server.lookForChange(in: instance)
+                _ = self.passivate(instance)
+                instance.post(.idled)
+            }
+        } else {
+            instance.post(.idled)
+        }
         return (finding, idleness)
     }
 }

@@ -39,7 +39,12 @@ final class StandbyInstances: Sendable {
 
     func isReady(_ child: ChildID) -> Bool { driver.inspect { $0.hasStandby(of: child) } }
 
-    var signal: RoleSignal { settings.hasReplicas ? settings.redundancy.signal : .none }
+    var signal: RoleSignal? { settings.hasReplicas ? settings.redundancy.signal : nil }
+
+    func quorumChanged(_ hasQuorum: Bool) {
+        guard let owner = state.withLock({ $0.owner }) else { return }
+        for instance in instances.all where instance.owner === owner { instance.post(.quorumOfStandby(hasQuorum)) }
+    }
 
     /// What the standbys' instances report to. It is created on first use.
     private var owner: InstanceOwner {

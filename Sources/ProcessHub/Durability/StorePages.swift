@@ -36,6 +36,15 @@ struct StorePages: Sendable {
         return page
     }
 
+    /// The nodes whose directories hold the hub's states, as this directory last knew them; empty for a shared store.
+    func directories() async throws -> Set<NodeName> {
+        let key = StoredRecord.Key(.hub(StoredForm.roster), of: hub)
+        guard !store.isShared, let record = try await inTime({ [store] in try await store.read([key]) }).first else {
+            return []
+        }
+        return Set(try StoredForm.roster(from: record.value).news.replicaStores.map(\.name))
+    }
+
     /// The stored descriptions of the state types of each release.
     func shapes() async throws -> [StoredState] {
         var all: [StoredState] = []
@@ -60,27 +69,5 @@ struct StorePages: Sendable {
             last = end.entityName.map { ChildID("\($0.kind);") } ?? end
         }
         return found
-    }
-
-    func count(_ kind: ProcessKind) async throws -> (count: Int, isAll: Bool) {
-        var count = 0
-        var read = 0
-        var bytes = 0
-        var last = ChildID(entity: "", of: kind)
-        while read < Limits.countedOrphans.states, bytes < Limits.countedOrphans.bytes {
-            let limit = read == 0 ? Limits.kindSearch.length : Limits.storePage
-            let page = try await page(.state, after: last, limit: limit).prefix {
-                $0.key.child.entityName?.kind == kind
-            }
-            let kinds = page.compactMap { try? StoredState($0).copy()?.child?.kind }
-            count += kinds.count { $0 == kind }
-            // Stop at the end of the prefix, or if it turns out to belong to other processes whose ids have a colon
-            // too.
-            guard let end = page.last, count > 0 || kinds.isEmpty else { return (count, true) }
-            read += page.count
-            bytes += page.reduce(0) { $0 + $1.value.count }
-            last = end.key.child
-        }
-        return (count, false)
     }
 }

@@ -87,8 +87,9 @@ final class StoreRecall: Sendable {
             do {
                 let adopt = state.withLock { $0.adopt }
                 let (records, members) = try await storage.recall(adopt: adopt)
-                durability.post(.recalled(try await storage.recallDurability()))
-                return deliver(.recalled(records, members: members))
+                let stored = try await storage.recallDurability()
+                durability.post(.recalled(stored))
+                return deliver(.recalled(records, members: members, hasStates: stored.hasStates))
             } catch {
                 let fault = "\(error)".capped(bytes: Limits.shownBytes)
                 state.withLock { $0.fault = fault }

@@ -120,7 +120,24 @@ extension HookDispatcher {
         if isListening, time > .zero { await queue.settled(atMost: time) }
     }
 
-    /// Releases the hooks and finishes the event streams. Queued events are still delivered.
+    /// Runs the `hubShutdown` hooks, and waits up to `time` for them. The events of processes are dropped unless they
+    /// are delivered soon. Failed sends stay, because their senders wait for the hook and then forget them.
+    func announceShutdown(of hub: HubID, within time: Duration) async {
+        guard hears(.hubShutdown) else { return }
+        let end = Clock.elapsed().advanced(by: time)
+        await settled(atMost: min(Limits.hookLag, time / 2))
+        queue.drop { hook, isOfCluster in !isOfCluster && hook.key != HookKey.sendFailed.name }
+        tell(.hubShutdown, hub)
+        await settled(atMost: min(Limits.hookTime, Clock.elapsed().duration(to: end)))
+    }
+
+    /// Waits a moment for the last hook calls. It drops the rest, which would otherwise vanish with the program.
+    func ended() async {
+        await queue.settled(atMost: Limits.hookLag / 2)
+        queue.drop { _, _ in true }
+    }
+
+    /// Releases the hooks and finishes the event streams. Queued events are still delivered, until `ended`.
     func end() {
         let readers = state.withLock { state in
             defer { state = State(isOver: true) }

@@ -31,6 +31,16 @@ struct HookFaults: Sendable {
         log("dropped an event because a hook is too slow", hook, [:])
     }
 
+    /// These calls were still waiting when the hub shut down.
+    func droppedAtShutdown(_ hooks: [Hook]) {
+        if hooks.isEmpty { return }
+        meters.count(.droppedHook, times: hooks.count)
+        let keys = Set(hooks.map(\.key)).sorted().joined(separator: ", ")
+        logger.error(
+            "dropped events at the shutdown, because the hooks are too slow",
+            metadata: ["count": "\(hooks.count)", "keys": "\(Escaped(keys))"])
+    }
+
     private func log(_ text: Logger.Message, _ hook: Hook, _ more: Logger.Metadata) {
         guard rate.admits(at: Clock.elapsed()) else { return }
         let metadata: Logger.Metadata = ["key": "\(Escaped(hook.key))", "hook": "\(Escaped(hook.id))"]

@@ -3,7 +3,8 @@
 internal import HubCore
 internal import Synchronization
 
-/// Runs a hub's *hooks*, the user's closures for its events, serially and in event order, without making the hub wait.
+/// Runs a hub's *hooks*, the user's closures for its events, one at a time, without making the hub wait.
+/// ``HookBacklog`` decides their order.
 ///
 /// One worker task drains the queue. If a hook times out, that task stays stuck in it, and a new worker takes over.
 /// Later calls of that hook are skipped until it returns.
@@ -11,20 +12,14 @@ final class HookQueue: Sendable {
     fileprivate struct Call: Sendable {
         let registered: RegisteredHook
         let payload: any Sendable
-        let number: UInt64
     }
 
     fileprivate struct State {
-        /// The calls that were queued since the worker took its current batch.
-        var waiting: [Call] = []
-        /// The batch that the worker has moved out of `waiting`. `next` is the index of the next call to run.
-        var taken: [Call] = []
-        var next = 0
+        var backlog = HookBacklog<Call>()
         /// The task that drains the queue; `nil` while the queue is empty.
         var worker: Task<Void, Never>?
         /// The number of the running call; 0 between calls.
         var running: UInt64 = 0
-        var lastNumber: UInt64 = 0
         /// Hooks that took too long and have not returned.
         var stuck: Set<ObjectIdentifier> = []
         /// The waiters of `settled`, each with the number of the last call it waits for.
@@ -47,18 +42,22 @@ final class HookQueue: Sendable {
         self.faults = faults
     }
 
-    /// Queues a call of each hook, or drops them all if the queue is full.
+    /// Queues a call of each hook of one key, or drops them all if the queue is full.
     func add(_ hooks: [RegisteredHook], _ payload: any Sendable) {
-        let isFull = state.withLock { state in
-            if state.waiting.count >= Limits.waitingHooks { return true }
-            for hook in hooks {
-                state.lastNumber += 1
-                state.waiting.append(Call(registered: hook, payload: payload, number: state.lastNumber))
-            }
+        guard let key = hooks.first?.hook.key else { return }
+        let calls = hooks.map { Call(registered: $0, payload: payload) }
+        let isAdded = state.withLock { state in
+            guard state.backlog.add(calls, of: key, at: Clock.elapsed()) else { return false }
             if case nil = state.worker { state.worker = work() }
-            return false
+            return true
         }
-        if isFull { for hook in hooks { faults.skipped(hook.hook) } }
+        if !isAdded { for hook in hooks { faults.skipped(hook.hook) } }
+    }
+
+    /// Drops the waiting calls that `drops` selects, because the hub shuts down.
+    func drop(where drops: (Hook, _ isOfCluster: Bool) -> Bool) {
+        let dropped = state.withLock { $0.backlog.drop { drops($0.registered.hook, $1) } }
+        faults.droppedAtShutdown(dropped.map(\.registered.hook))
     }
 
     /// Waits up to `time` for the calls queued so far to finish.
@@ -66,7 +65,7 @@ final class HookQueue: Sendable {
         let isReached = state.withLock { state -> Latch? in
             guard state.worker != nil else { return nil }
             let isReached = Latch()
-            state.barriers.append((state.lastNumber, isReached))
+            state.barriers.append((state.backlog.lastNumber, isReached))
             return isReached
         }
         _ = await isReached?.wait(atMost: time)
@@ -76,12 +75,12 @@ final class HookQueue: Sendable {
     private func work() -> Task<Void, Never> {
         Task.detached {
             await ArgumentCoding.$codec.withValue(self.codec) {
-                while let call = self.take() {
+                while let (call, number) = self.take() {
                     let due = Clock.elapsed().advanced(by: self.limit)
-                    let timer = self.deadlines.add(.action { self.overran(call) }, at: due)
+                    let timer = self.deadlines.add(.action { self.overran(call, number) }, at: due)
                     await self.run(call)
                     self.deadlines.cancel(timer)
-                    guard self.returned(call) else { return }
+                    guard self.returned(call, number) else { return }
                 }
             }
         }
@@ -97,9 +96,9 @@ final class HookQueue: Sendable {
     }
 
     /// Handles a call's timeout, if it still runs: marks its hook as stuck, cancels the worker, and starts another.
-    private func overran(_ call: Call) {
+    private func overran(_ call: Call, _ number: UInt64) {
         let worker = state.withLock { state -> Task<Void, Never>? in
-            guard state.running == call.number else { return nil }
+            guard state.running == number else { return nil }
             state.running = 0
             state.stuck.insert(ObjectIdentifier(call.registered))
             defer { state.worker = work() }
@@ -113,9 +112,9 @@ final class HookQueue: Sendable {
     /// Notes that a hook has returned.
     ///
     /// - Returns: `false` if the hook had timed out, so that another worker has taken over and this one must end.
-    private func returned(_ call: Call) -> Bool {
+    private func returned(_ call: Call, _ number: UInt64) -> Bool {
         state.withLock { state in
-            guard state.running == call.number else {
+            guard state.running == number else {
                 state.stuck.remove(ObjectIdentifier(call.registered))
                 return false
             }
@@ -125,12 +124,12 @@ final class HookQueue: Sendable {
     }
 
     /// Returns the next call, skipping stuck hooks. On `nil` the worker must end.
-    private func take() -> Call? {
+    private func take() -> (call: Call, number: UInt64)? {
         while true {
-            let (call, isStuck, reached) = state.withLock { $0.take() }
+            let (next, isStuck, reached) = state.withLock { $0.take() }
             for barrier in reached { barrier.open() }
-            guard let call, isStuck else { return call }
-            faults.skipped(call.registered.hook)
+            guard let next, isStuck else { return next }
+            faults.skipped(next.call.registered.hook)
         }
     }
 }
@@ -138,22 +137,16 @@ final class HookQueue: Sendable {
 extension HookQueue.State {
     /// Removes the next call. Also returns whether its hook is stuck, and the latches of the `settled` waiters to
     /// resume.
-    fileprivate mutating func take() -> (call: HookQueue.Call?, isStuck: Bool, reached: [Latch]) {
-        if next == taken.count {
-            taken = waiting
-            next = 0
-            waiting = []
-        }
-        guard next < taken.count else {
+    fileprivate mutating func take() -> (next: (call: HookQueue.Call, number: UInt64)?, isStuck: Bool, reached: [Latch])
+    {
+        let reached = reached(before: backlog.firstNumber)
+        guard let next = backlog.next(at: Clock.elapsed()) else {
             worker = nil
-            taken = []
-            return (nil, false, reached(before: .max))
+            return (nil, false, reached)
         }
-        let call = taken[next]
-        next += 1
-        let isStuck = stuck.contains(ObjectIdentifier(call.registered))
-        if !isStuck { running = call.number }
-        return (call, isStuck, reached(before: call.number))
+        let isStuck = stuck.contains(ObjectIdentifier(next.call.registered))
+        if !isStuck { running = next.number }
+        return (next, isStuck, reached)
     }
 
     /// Removes and returns the latches of the waiters that only wait for calls before `number`.

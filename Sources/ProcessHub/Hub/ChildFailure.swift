@@ -56,7 +56,7 @@ extension HubError {
         case .rolledBack:
             self.init(.rolledBack, "\(child) was rolled back with the others", outcome: .notExecuted)
         case .partitioned:
-            self.init(.partitioned, "\(child): this side of the cluster has no quorum", outcome: .notExecuted)
+            self.init(.partitioned, "\(child): this side of the cluster \(Self.lacksQuorum)", outcome: .notExecuted)
         case .leaving:
             self.init(.nodeStopped, "\(child): the node is leaving", outcome: .notExecuted)
         case .overloaded:

@@ -13,7 +13,7 @@ public struct HubConfiguration: Sendable {
     /// Stores ``backfills``, whose type belongs to a higher layer.
     var declaredBackfills: [(name: String, backfill: any Sendable)] = []
     /// The kinds in the store that this program does not run on purpose: they are retired, or another program runs
-    /// them. The hub does not warn of their entities, and the check of a release passes over them.
+    /// them. A new kind is then not taken for their new name, and the check of a release passes over them.
     public var ignoredKinds: Set<ProcessKind> = []
     /// Declared children, which the hub starts on their owners once this node is a member. A child that has already
     /// been started is left alone unless its ``Child/revision`` is lower. Every member may declare the same children.
@@ -21,7 +21,7 @@ public struct HubConfiguration: Sendable {
     public var children: [Child] = []
     /// What happens to a declared child once no member declares it, for example after a deploy.
     public var undeclaredChildren = UndeclaredChildren.keep
-    /// The restart backoff for children that fail on this node.
+    /// How children that fail on this node are restarted. A kind can change it in ``HubProcess/configure(restarts:)``.
     public var restarts = RestartSettings()
     /// How many overdue timers of one kind this node fires at a time, as after an outage; 16 by default. A timer is
     /// overdue if it is more than a second late, or has failed.
@@ -32,14 +32,24 @@ public struct HubConfiguration: Sendable {
     public var release: String?
     /// Assigns children to members; consistent hashing by default. All members must use the same strategy.
     public var distribution: any DistributionStrategy = .consistentHashing
-    /// When and how children move to another node: with their state, if their kind conforms to ``Handover``.
-    public var migration: any MigrationStrategy = .hotSwap()
+    /// When and how children move to another node. By default, a kind that conforms to ``Handover`` moves with its
+    /// state, as under `.hotSwap()`. Any other ends before its new instance is made, as under `.coldSwap`.
+    public var migration: any MigrationStrategy = HotSwap.unchosen
     /// How many nodes hold an instance of each child; one by default. The extra instances are standbys, which receive
     /// the state if the kind conforms to ``Replicated``.
     public var redundancy: any RedundancyStrategy = .single
     /// Persists processes and their state across a full restart; `nil` by default. Use a directory, a store from the
     /// product `HubPostgres`, `HubEtcd` or `HubSQLite`, or your own store.
-    public var store: (any HubStore)?
+    ///
+    /// A hub that runs entities needs one. To store nothing on purpose, assign `.memory`, which reads back as `nil`.
+    public var store: (any HubStore)? {
+        didSet {
+            guard store is NodeMemory else { return }
+            store = nil
+            hasChosenMemory = true
+        }
+    }
+    package private(set) var hasChosenMemory = false
 
     /// Whether ``Hub/transaction(isolation:_:)`` may change several entities together. Set it on all members before the
     /// first transaction. Such a hub is backed up with its database. See <doc:Transactions>.
@@ -47,15 +57,16 @@ public struct HubConfiguration: Sendable {
     /// Whether an awake entity with a large state saves only what has changed. That needs a shared store, and no
     /// replicas. It is off by default, because ProcessHub 1.5 cannot read such a state. See <doc:LargeState>.
     public var savesDifferences = false
-    /// How long processes wait for missing members that may hold newer state, as after a full restart. With a shared
-    /// store, processes do not wait.
+    /// How long a missing node has to return before the others replace its directory's copies. After a full restart,
+    /// supervised processes wait as long for the former members. A shared store needs neither wait.
     public var formerMembersTime: Duration = .seconds(30)
-    /// Whether a process waits for as long as members that may have its newest state are missing. By default it goes
-    /// on after ``formerMembersTime`` from the best state in reach. ``Hub/resetClusterSize()`` ends the wait.
-    public var waitsForMissingMembers = false
-    /// Which side of a network partition keeps running. By default, every side does.
-    public var partition: any PartitionStrategy = .divergence { didSet { hasChosenPartition = true } }
-    package private(set) var hasChosenPartition = false
+    /// Which side of a network partition keeps running. If states are kept in replicas or directories, the default is
+    /// the side with most of the nodes that can host processes. Otherwise every side runs. See <doc:NetworkPartitions>.
+    public var partition: any PartitionStrategy {
+        get { chosenPartition ?? defaultPartition }
+        set { chosenPartition = newValue }
+    }
+    package private(set) var chosenPartition: (any PartitionStrategy)?
     /// Grants ownership of children, so that none ever runs twice; `nil` by default. All members must use the same
     /// authority. The product `HubPostgres` provides one backed by PostgreSQL, and `HubEtcd` one backed by etcd.
     public var authority: (any Authority)?
@@ -101,6 +112,21 @@ public struct HubConfiguration: Sendable {
         }
     }
 
+    /// Refuses the kinds that expect their states to be saved, unless the user has said where.
+    func requireStore(for kinds: [any HubProcess.Type]) throws(HubError) {
+        guard store == nil, !hasChosenMemory else { return }
+        for type in kinds {
+            guard let kind = type as? any Handover.Type else { continue }
+            // Unless it sets `saving` itself, a replicated kind has its `replication` there.
+            let savesByChoice = !kind.saving.isDefault && kind.saving != (kind as? any Replicated.Type)?.replication
+            guard type is any Entity.Type || savesByChoice else { continue }
+            let why =
+                "\(type.kind) saves its state, but the hub has no store. Add `$0.store = .directory(path)` or "
+                + "`$0.store = .postgres(address)`. If states may be lost with their nodes, add `$0.store = .memory`"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+    }
+
     func validate() throws(HubError) {
         try dependencies.check(for: processes)
         try validateEntities()
@@ -108,13 +134,9 @@ public struct HubConfiguration: Sendable {
         for type in processes where type.startDeadline <= .zero {
             throw HubError(.invalidConfiguration, "\(type).startDeadline must be positive", outcome: .notExecuted)
         }
-        guard restarts.shortestWait > .zero, restarts.longestWait >= restarts.shortestWait else {
-            throw HubError(
-                .invalidConfiguration, "restarts.shortestWait must be positive and at most restarts.longestWait",
-                outcome: .notExecuted)
-        }
-        guard restarts.trapWait >= .zero else {
-            throw HubError(.invalidConfiguration, "restarts.trapWait must be 0 or more", outcome: .notExecuted)
+        for (owner, settings) in [("", restarts)] + processes.map({ (" (for \($0))", restarts(of: $0)) }) {
+            guard let mistake = settings.mistake else { continue }
+            throw HubError(.invalidConfiguration, "restarts.\(mistake)\(owner)", outcome: .notExecuted)
         }
         guard overdueTimers >= 1 else {
             throw HubError(
@@ -153,8 +175,9 @@ public struct HubConfiguration: Sendable {
         try validateChildren()
     }
 
+    var hasSeveralActive: Bool { redundancy.active(of: "x", among: ["a", "b"]).count > 1 }
+
     private func validateRedundancy() throws(HubError) {
-        let hasSeveralActive = redundancy.active(of: "x", among: ["a", "b"]).count > 1
         if hasSeveralActive, let kind = processes.first(where: { $0 is any Replicated.Type }) {
             throw HubError(
                 .invalidConfiguration, "\(kind) is Replicated, so it cannot have several active instances",
@@ -164,6 +187,12 @@ public struct HubConfiguration: Sendable {
             throw HubError(
                 .invalidConfiguration, "\(kind) has one stored state, so it cannot have several active instances",
                 outcome: .notExecuted)
+        }
+        // What a custom strategy does shows only when a child starts.
+        if !hasSeveralActive, (redundancy as? ReplicatedInstances)?.copies ?? 1 > 1, store == nil,
+            let kind = processes.first(where: { $0 is any Handover.Type && !($0 is any Replicated.Type) })
+        {
+            throw HubError(emptyReplicasOf: kind.kind)
         }
         if hasSeveralActive, !activities.isEmpty {
             throw HubError(
@@ -193,5 +222,12 @@ public struct HubConfiguration: Sendable {
             }
         }
         if !children.isEmpty { try distribution.validate(children, StartOptions()) }
+    }
+}
+
+extension HubError {
+    init(emptyReplicasOf kind: ProcessKind) {
+        let why = "the replicas of \(kind) would get no state: conform it to Replicated, or give the hub a store"
+        self.init(.invalidConfiguration, why, outcome: .notExecuted)
     }
 }

@@ -107,6 +107,7 @@ final class HubEffectHandler: Sendable {
                 return state.post(HubEvent(report))
             }
             hooks.note(report)
+            instances.logIfRestartFailed(report, in: hub)
             instances.calls.observatory.note(report, in: hub)
             instances.calls.testHooks?.note(report, in: hub)
             state.post(HubEvent(report))
@@ -128,7 +129,6 @@ final class HubEffectHandler: Sendable {
             }
             sender.send(message, to: peer)
         case .startInstances(let orders):
-            warnOfSleepers(in: orders)
             instances.start(orders, for: owner)
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .renewInstances, .suspendInstances,
             .resumeInstances, .sleepInstances:
@@ -181,21 +181,6 @@ final class HubEffectHandler: Sendable {
         hooks.tell(news)
     }
 
-    /// Warns of kinds that sleep but lose their state, because there is a store but no handover, or the reverse.
-    private func warnOfSleepers(in orders: [StartOrder]) {
-        for index in orders.indices where orders[index].child.idle != nil {
-            guard let plan = owner.plan(of: orders[index].child.kind), plan.entity == nil,
-                (plan.handover == nil) != (storage == nil)
-            else { continue }
-            let (why, fix) =
-                storage == nil
-                ? ("the hub has no store", "set the hub's store") : ("it gives none", "conform it to Handover")
-            plan.warn(
-                .wakesEmpty, logger, "a kind with an idle time loses its state at every sleep, because \(why)",
-                fix: fix)
-        }
-    }
-
     /// Tells the machine how many turns each instance has run, from which it detects idleness.
     private func count(_ activations: [InstanceID]) {
         for activation in activations {
@@ -205,18 +190,25 @@ final class HubEffectHandler: Sendable {
         }
     }
 
-    /// Passivates the instances that are idle, and tells the machine which were busy.
+    /// Passivates the instances that are idle, and tells the machine which were busy. All count as busy if an actor is
+    /// blocked, so that the look for unsaved changes does not end.
     private func passivate(_ activations: [InstanceID]) {
-        var passivating: [InstanceID] = []
-        var busy: [InstanceID] = []
-        for id in activations {
-            if instances.instance(id, of: owner).map(durability.idle.passivate) == true {
-                passivating.append(id)
-            } else {
-                busy.append(id)
+        let found = activations.map { instances.instance($0, of: owner) }
+        Task.detached { [self] in
+            let looked = await calls.deadlines.within(Limits.pauseLimit) { [calls] in
+                for case let instance? in found { await calls.server.lookForChange(in: instance) }
             }
+            var passivating: [InstanceID] = []
+            var busy: [InstanceID] = []
+            for (id, instance) in zip(activations, found) {
+                if looked != nil, instance.map(durability.idle.passivate) == true {
+                    passivating.append(id)
+                } else {
+                    busy.append(id)
+                }
+            }
+            state.post(.instancesPassivated(passivating, busy: busy))
         }
-        state.post(.instancesPassivated(passivating, busy: busy))
     }
 
     /// Starts collecting the results of a drain on a node that keeps running.
@@ -256,6 +248,8 @@ extension HubEffectHandler {
                 "members have not said which entities they run: wakes go on without them",
                 metadata: ["members": "\(members.prefix(10).map(\.rawValue).joined(separator: ", "))"])
         case .erased(let stop): durability.post(.stopped([stop], isAwaited: true))
+        case .stateDropped(let child, let kind, let state):
+            instances.deliverSends(in: state, of: child, kind, for: owner)
         case .signalled(let child, let signal): systemStates.signalled(child, signal)
         case .searched(let number, let result): searches.answer(number, result)
         case .unregisteredExpected:
@@ -271,10 +265,10 @@ extension HubEffectHandler {
             calls.sender.informed(of: hub)
             systemStates.informed()
         case .quorumChanged(let hasQuorum, let members, let size): quorumChanged(hasQuorum, members: members, of: size)
-        case .quarantined(let child, let failures):
-            logger.error(
-                "a child keeps failing",
-                metadata: ["child": "\(Escaped(child.rawValue))", "failures": "\(failures)"])
+        case .keepsFailing(let child, let failures): log("a child keeps failing", of: child, after: failures)
+        case .gaveUp(let child, let failures):
+            log("a child has given up, and waits for a restart", of: child, after: failures)
+        case .failingKind(let note): log(note)
         case .undeclared(let child):
             logger.notice(
                 "a child is no longer declared by any member", metadata: ["child": "\(Escaped(child.rawValue))"])
@@ -304,9 +298,32 @@ extension HubEffectHandler {
 }
 
 extension HubEffectHandler {
+    private func log(_ message: String, of child: ChildID, after failures: Int) {
+        let id = ProcessID(hub: hub, child: child)
+        guard let kind = calls.table[id]?.kind else { return }
+        let last = calls.observatory.memory.withLock { $0.failures[id]?.error } ?? ""
+        instances.failureLog.note(
+            message, of: id, kind, ["failures": "\(failures)", "lastFailure": "\(Escaped(last))"])
+    }
+
+    private func log(_ note: KindNote) {
+        switch note {
+        case .lacked(let kind, let pause, let child):
+            let last = calls.observatory.memory.withLock { $0.failures[ProcessID(hub: hub, child: child)]?.error }
+            logger.error(
+                "this node lacks a kind for a while: all its processes keep failing here, and others run elsewhere",
+                metadata: ["kind": "\(Escaped(kind.rawValue))", "for": "\(pause)", "why": "\(Escaped(last ?? ""))"])
+        case .offered(let kind, let reason):
+            logger.notice(
+                "this node takes a kind again",
+                metadata: ["kind": "\(Escaped(kind.rawValue))", "why": "\(reason.rawValue)"])
+        }
+    }
+
     private func quorumChanged(_ hasQuorum: Bool, members: Int, of size: Int) {
         isPartitioned.store(!hasQuorum, ordering: .relaxed)
         durability.post(.quorumChanged(hasQuorum))
+        durability.standbys.quorumChanged(hasQuorum)
         if !hasQuorum {
             for instance in instances.all where instance.owner === owner { instance.post(.quorumLost) }
         }

@@ -39,8 +39,10 @@ final class HubHooks: Sendable {
         case .deactivated(let instance, let reason):
             dispatcher.tell(
                 .deactivated, DeactivatedChild(child: instance.child, epoch: instance.epoch, reason: reason))
-        case .quarantined(let child, let failures):
-            dispatcher.tell(.childQuarantined, QuarantinedChild(child: child, failures: failures))
+        case .keepsFailing(let child, let failures):
+            dispatcher.tell(.childKeepsFailing, FailingChild(child: child, failures: failures))
+        case .gaveUp(let child, let failures):
+            dispatcher.tell(.childGaveUp, FailingChild(child: child, failures: failures))
         case .undeclared(let child): dispatcher.tell(.childUndeclared, child)
         case .conflictResolved(let child, let kept, let ended):
             dispatcher.tell(.conflictResolved, ResolvedConflict(child: child, kept: kept, ended: ended))
@@ -59,7 +61,8 @@ final class HubHooks: Sendable {
         case .loadSeen(let node, let load, let before):
             dispatcher.tell(.scoreboardUpdated, ScoreboardUpdate(node: node, load: load, before: before))
         case .informed, .refusedStamp, .searched, .sizeChanged, .moveFailed, .traps, .erased, .signalled,
-            .unregisteredExpected, .hashRangesUnanswered, .wakeRefused, .saving, .fitness, .votes:
+            .unregisteredExpected, .hashRangesUnanswered, .wakeRefused, .saving, .fitness, .votes, .failingKind,
+            .stateDropped:
             break
         }
     }
@@ -168,7 +171,8 @@ extension HubNote {
     var isOfSystem: Bool {
         switch self {
         case .activated(let instance, _, _), .deactivated(let instance, _): instance.child.isSystem
-        case .quarantined(let child, _), .conflictResolved(let child, _, _), .droppedAsStopped(let child),
+        case .keepsFailing(let child, _), .gaveUp(let child, _), .conflictResolved(let child, _, _),
+            .droppedAsStopped(let child),
             .childMoved(let child, _, _), .redistributed(let child, _):
             child.isSystem
         default: false

@@ -72,7 +72,8 @@ extension HubRuntime {
         }
         guard let current = result.current else { return entry.copy.hasState || result.change.isBusy ? result : same }
         if !result.change.isBusy, current.state.stateVersion == entry.copy.state.stateVersion,
-            (try? current.state.withoutDifferences())?.content == entry.copy.state.content
+            await compacted(current, of: entry.child).state.content
+                == compacted(entry.copy, of: entry.child).state.content
         {
             return same
         }

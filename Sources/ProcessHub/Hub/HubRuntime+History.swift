@@ -23,13 +23,8 @@ extension HubRuntime {
 
     /// Gives the hub's entities their ``HistoryHost``, if some kind keeps a history.
     func keepHistories(under release: String) {
-        guard let storage, kinds.contains(where: { calls.kinds.plan(of: $0)?.entity?.history != nil }) else { return }
-        let isShared = storage.isShared
-        let hasWarned = Atomic(false)
-        let isKept: @Sendable () -> Bool = { [weak self] in
-            guard !isShared, let self, !hasWholeHistories else { return true }
-            if !hasWarned.exchange(true, ordering: .relaxed) { logger.warning("\(Self.noHistories)") }
-            return false
+        guard storage != nil, kinds.contains(where: { calls.kinds.plan(of: $0)?.entity?.history != nil }) else {
+            return
         }
         let runtime: @Sendable () throws -> HubRuntime = { [weak self] in
             guard let self else { throw CancellationError() }
@@ -42,16 +37,22 @@ extension HubRuntime {
         } lastTime: { child in
             try await runtime().readingHistory { try await $0.lastTime(of: child) }
         }
-        let host = HistoryHost(release: release, isKept: isKept, reading) { [weak self] child in
+        let host = HistoryHost(release: release, reading) { [weak self] child in
             self?.driver.inspect { $0.origin(ofStop: child) }.flatMap(CallOrigin.init(text:))
         }
         _ = environment.history.storeIfNil(host)
     }
 
-    private static let noHistories = "several nodes with directories keep no histories: use PostgreSQL"
+    private static let noHistories =
+        "with directories, only the node that hosts the entities has their histories: ask that node"
 
-    /// Whether this node's store gets every entry. With a directory on each of several nodes, no store does.
-    var hasWholeHistories: Bool { storage?.isShared == true || members.count <= 1 }
+    /// Whether this node's store gets every entry. Of several nodes with directories, only the one that hosts does.
+    var hasWholeHistories: Bool {
+        if storage?.isShared == true { return true }
+        let hosts = members.contains { $0.name == calls.name && $0.traits.weight > 0 }
+        return handler.fitness.misconfiguration == nil
+            && (members.count <= 1 || (hosts && environment.history.load() != nil))
+    }
 
     /// Access to the stored histories; `nil` if the store cannot keep any.
     var storedHistory: StoredHistory? {

@@ -134,6 +134,7 @@ extension HubRuntime {
         for index in children.indices {
             do throws(HubError) {
                 try ChildRules.check(children[index])
+                if mayHaveSeveralActive, storage == nil { try checkReplicas(of: children[index]) }
                 if status.phase != .open, status.phase(of: children[index].id) != .open {
                     throw HubError(restoring: id)
                 }
@@ -152,6 +153,16 @@ extension HubRuntime {
         }
         if refused.isEmpty { return (children, refused) }
         return (children.indices.filter { refused[$0] == nil }.map { children[$0] }, refused)
+    }
+
+    /// Refuses a child to which a custom strategy gives passive replicas, if they would get no state.
+    private func checkReplicas(of child: Child) throws(HubError) {
+        guard let plan = calls.kinds.plan(of: child.kind), plan.handover != nil, plan.replication == nil else { return }
+        let redundancy = durability.settings.redundancy
+        let view = PlacementView(version: 0, node: calls.name, members: members.map(PlacementView.Candidate.init))
+        if redundancy.copies(of: child, in: view) > 1, redundancy.active(of: child.id, among: ["a", "b"]).count == 1 {
+            throw HubError(emptyReplicasOf: child.kind)
+        }
     }
 
     /// The outcome for a valid child of a start that is rolled back before it begins.
@@ -226,11 +237,11 @@ extension HubRuntime {
         }
     }
 
-    func restart(_ id: ChildID, deadline: Duration) throws(HubError) -> OperationTracker {
+    func restart(_ id: ChildID, isFresh: Bool = false, deadline: Duration) throws(HubError) -> OperationTracker {
         try id.validate()
         let tracker = OperationTracker([id])
         allowOwnStops([id], before: tracker)
-        return ask(tracker, waking: id, deadline) { number, time in .restartAsked(number, id, deadline: time) }
+        return ask(tracker, waking: id, deadline) { .restartAsked($0, id, isFresh: isFresh, deadline: $1) }
     }
 
     /// Avoids a deadlock when a process awaits its own stop. The stop cannot finish before the calling method returns,

@@ -6,29 +6,32 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-// Two checks of stored entities against the running code.
+// Tells renames from other changes of a release. Each node stores the *shapes* of its release, which are the properties
+// of each entity's state, and loads those of earlier releases.
 //
-// - Each node stores the *shapes* of its release, which are the properties of each entity's state, and loads those of
-//   earlier releases. A wake needs them to tell a dropped property from a renamed one.
-// - The hub warns of *orphans*: stored entities of a kind that no member runs.
+// - A wake needs them to tell a dropped property from a renamed one.
+// - A kind without a stored shape is new. It may be a renamed type if there are *orphans*: stored entities of a kind
+//   that this release neither runs nor ignores. Then its entities do not wake, and its shape is not stored, so that the
+//   next start checks again. A kind that has once passed is never refused, and so a rollback is not.
 
 extension HubRuntime {
     private var pages: StorePages? { storage.map { StorePages(store: $0.store, hub: id, deadlines: calls.deadlines) } }
 
+    var shapes: [StateShape] { kinds.compactMap { calls.kinds.plan(of: $0)?.entity?.shape } }
+
     func watchReleases() {
-        let plans = kinds.compactMap(calls.kinds.plan(of:)).filter { $0.entity != nil }
-        environment.releases.start(plans, at: calls.mintEpoch())
-        if plans.isEmpty { for latch in [environment.releases.isLoaded, isReleaseRecorded] { latch.open() } }
-        // The tasks end when the hub does.
-        var tasks = plans.isEmpty ? [] : [Task.detached { await self.exchangeShapes() }]
-        if let pages, !kinds.isEmpty {
-            tasks.append(Task.detached { await self.watchOrphans(in: pages, hasEntities: !plans.isEmpty) })
+        let releases = environment.releases
+        guard !shapes.isEmpty else {
+            for latch in [releases.isLoaded, releases.hasCheckedKinds, isReleaseRecorded] { latch.open() }
+            return
         }
+        // The task ends when the hub does.
+        let task = Task.detached { [epoch = calls.mintEpoch()] in await self.exchangeShapes(startedAt: epoch) }
         let isOver = state.withLock { state in
-            if !state.isOver { state.hubTasks += tasks }
+            if !state.isOver { state.hubTasks.append(task) }
             return state.isOver
         }
-        if isOver { for task in tasks { task.cancel() } }
+        if isOver { task.cancel() }
     }
 
     /// Waits briefly for this release's shapes to be stored, so that they are recorded even if the node leaves at once.
@@ -36,22 +39,25 @@ extension HubRuntime {
         if hasBegun, storage != nil { _ = await isReleaseRecorded.wait(atMost: Limits.promptProbe) }
     }
 
-    /// Stores this release's shapes, and loads those of others. With a shared store, one write and one read are enough.
-    /// Otherwise the node keeps asking new members for theirs, so that the shapes spread.
-    private func exchangeShapes() async {
+    /// Loads the shapes of other releases, and stores those of this one. With a shared store, one read and one write are
+    /// enough. Otherwise the node keeps asking new members for theirs, so that the shapes spread.
+    private func exchangeShapes(startedAt epoch: Epoch) async {
         let releases = environment.releases
-        var unwritten = releases.records
+        var unwritten: [StoredState] = []
         var hasRead = pages == nil
         var asked = Set<Incarnation>()
         var timeout = Self.timeout.lowerBound
+        var patience = Limits.kindCheck.lowerBound
         while !Task.isCancelled {
-            if (try? await write(shapes: unwritten)) != nil { unwritten = [] }
-            isReleaseRecorded.open()
             if !hasRead, let stored = try? await pages?.shapes() {
                 releases.add(stored)
+                // ProcessHub 1.6 has recorded no first starts.
+                unwritten = releases.records.filter { !stored.contains($0) }
                 hasRead = true
             }
-            if storage?.isShared != true, (try? await whenInformed()) != nil {
+            if releases.kinds.isSuperset(of: shapes.map(\.kind)) { releases.hasCheckedKinds.open() }
+            var hasHeard = storage?.isShared == true
+            if !hasHeard, (try? await whenInformed()) != nil {
                 asked.formIntersection(members.map(\.incarnation))
                 let others = members.filter { $0.name != calls.name && !asked.contains($0.incarnation) }
                 let answers = await shapes(of: others.shuffled().prefix(Limits.releaseRound.members), within: timeout)
@@ -59,9 +65,19 @@ extension HubRuntime {
                 for records in answers.values { unwritten += releases.add(records) }
                 timeout = others.isEmpty ? Self.timeout.lowerBound : Backoff.pause(after: timeout, in: Self.timeout)
                 if !others.isEmpty, timeout < Limits.historyWait { continue }
+                hasHeard = others.isEmpty || !asked.isEmpty
             }
-            releases.isLoaded.open()
-            if storage?.isShared == true, hasRead, unwritten.isEmpty { return }
+            var accepted: [StateShape]?
+            if hasRead, hasHeard, !releases.isLoaded.isOpen {
+                // A member that leaves meanwhile never answers, so the first attempts are short.
+                accepted = try? await calls.deadlines.within(patience) { try await self.checkNewKinds() }?.get()
+                patience = min(patience * 2, Limits.kindCheck.upperBound)
+            }
+            unwritten += releases.start(accepted ?? [], at: epoch)
+            if (try? await write(shapes: unwritten)) != nil { unwritten = [] }
+            if accepted != nil { for latch in [releases.isLoaded, releases.hasCheckedKinds] { latch.open() } }
+            isReleaseRecorded.open()
+            if storage?.isShared == true, releases.isLoaded.isOpen, unwritten.isEmpty { return }
             try? await Task.sleep(for: Limits.releaseRound.pause)
         }
     }
@@ -97,50 +113,53 @@ extension HubRuntime {
     }
 }
 
-// MARK: - Entities without a kind
+// MARK: - Renamed types
 
 extension HubRuntime {
-    /// A sentence for each kind that has stored entities, and that no member runs.
-    var orphanWarnings: [String] { state.withLock { $0.orphans }.sorted { $0.key < $1.key }.map(\.value) }
+    /// A sentence for each kind that this node refuses.
+    var refusedKinds: [String] { kinds.sorted().compactMap(environment.releases.refusal(of:)) }
 
-    /// Looks for orphans, and again whenever the members change, because during a deploy the old members still run the
-    /// kind.
-    private func watchOrphans(in pages: StorePages, hasEntities: Bool) async {
-        guard (try? await whenInformed()) != nil, hasEntities || storage?.hasSleepers == true else { return }
-        var unknownKinds = Set<ProcessKind>?.none
-        var seen = [Incarnation]()
-        var next = Clock.elapsed()
-        repeat {
-            let present = members.map(\.incarnation)
-            // Check periodically, and after a change of members if unknown kinds were found.
-            let isDue = next <= Clock.elapsed()
-            guard isDue || (unknownKinds != nil && present != seen) else { continue }
-            seen = present
-            next = isDue ? Clock.elapsed().advanced(by: Limits.orphanCount) : next
-            do {
-                let all: Set<ProcessKind>
-                if let unknownKinds { all = unknownKinds } else { all = try await findUnknownKinds(in: pages) }
-                if all.isEmpty { return }
-                unknownKinds = all
-                guard let run = await kindsRun(among: all) else {
-                    seen = []
-                    continue
-                }
-                try await warn(ofOrphansAmong: all.subtracting(run), in: pages, recounts: isDue)
-            } catch {
-                // The store does not support listing its states.
-                if (error as? HubError)?.code == .invalidConfiguration { return }
-                next = Clock.elapsed().advanced(by: Limits.storeAnswer)
+    /// Refuses the new kinds if the hub has orphans.
+    ///
+    /// - Returns: the shapes of the kinds that are not refused.
+    private func checkNewKinds() async throws -> [StateShape] {
+        let releases = environment.releases
+        let new = Set(shapes.map(\.kind)).subtracting(releases.kinds).subtracting([.job, .backfill])
+        if new.isEmpty { return shapes }
+        // A store of an early version has entities without their shapes.
+        let stored = releases.kinds.union((try? await pages?.prefixes()) ?? [])
+        for orphan in stored.subtracting(kinds).subtracting(ignoredKinds).sorted() where !orphan.isSystem {
+            guard try await hasEntities(of: orphan) != false else { continue }
+            for kind in new {
+                guard try await hasEntities(of: kind) != true else { continue }
+                let why =
+                    "hub \(id) has entities of the kind \(orphan), which this release lacks, so the new kind "
+                    + "\(kind) is refused: \(orphan.fixForOrphans)"
+                releases.refuse(kind, because: why.escaped)
+                logger.error("\(why.escaped)")
             }
-        } while (try? await Task.sleep(for: Limits.releaseRound.pause)) != nil
+            break
+        }
+        return shapes.filter { releases.refusal(of: $0.kind) == nil }
     }
 
-    /// The kinds that appear in the store, by a shape or by the prefix of an id, and that this node neither runs nor
-    /// ignores.
-    private func findUnknownKinds(in pages: StorePages) async throws -> Set<ProcessKind> {
-        let recorded = try await pages.shapes().compactMap { StoredForm.shape(in: $0)?.shape.kind }
-        return try await pages.prefixes().union(recorded).subtracting(kinds).subtracting(ignoredKinds)
-            .filter { !$0.isSystem }
+    /// - Returns: `nil` if the store cannot list its states.
+    private func hasEntities(of kind: ProcessKind) async throws(HubError) -> Bool? {
+        if storage == nil { return try await !awakeEntities(of: kind).isEmpty }
+        var last: ChildID?
+        repeat {
+            do {
+                let page = try await storedEntities(of: kind, after: last)
+                let found = page.all.flatMap(\.records).compactMap { try? $0.copy()?.child?.kind }
+                // The prefix may belong to other processes whose ids have a colon too.
+                if !found.isEmpty { return found.contains(kind) }
+                last = page.next
+            } catch {
+                if error.code == .invalidConfiguration { return nil }
+                throw error
+            }
+        } while last != nil
+        return false
     }
 
     /// Which of these kinds some member runs; `nil` unless all members answer in time.
@@ -150,28 +169,6 @@ extension HubRuntime {
             try await self.askMembers(StoreInquiry(.kinds, question))
         }
         return try? answers?.get().map { KindQuestion(row: $0).kind }
-    }
-
-    /// Counts each orphaned kind's entities, and logs the kinds that are new. Without `recounts`, known counts are
-    /// reused.
-    private func warn(ofOrphansAmong unknownKinds: Set<ProcessKind>, in pages: StorePages, recounts: Bool) async throws
-    {
-        let known = state.withLock { $0.orphans }
-        var orphans: [ProcessKind: String] = [:]
-        for kind in unknownKinds {
-            if !recounts, let text = known[kind] {
-                orphans[kind] = text
-                continue
-            }
-            let (count, isAll) = try await pages.count(kind)
-            guard count > 0 else { continue }
-            let text =
-                "hub \(id) has \(isAll ? "" : "at least ")\(count) stored \(count == 1 ? "entity" : "entities") of the "
-                + "kind \(kind), which no member runs: \(kind.fixForOrphans)"
-            orphans[kind] = text.escaped
-            if known[kind] == nil { logger.warning("\(text.escaped)") }
-        }
-        state.withLock { $0.orphans = orphans }
     }
 }
 

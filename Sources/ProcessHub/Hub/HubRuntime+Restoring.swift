@@ -55,11 +55,18 @@ extension HubRuntime {
         // An entity that has never changed has no stored state, and may be known only to its host. Register it.
         if step == .stop || step == .save { await register(entries.map(\.child.id)) }
         switch step {
-        case .check: try await checkKinds(of: entries.map(\.child))
+        case .check:
+            try await checkKinds(of: entries.map(\.child))
+            guard restore != nil,
+                let (child, estate) = try await estatesWithKeys(of: entries).first(where: { $1.sendCount > 0 })
+            else { break }
+            let why =
+                "\(child) has stopped since the backup, and is not done with \(estate.allSends.named.joined(separator: ", "))"
+            throw HubError(.refused, why + ": wait for that, or discard it with --overwrite", outcome: .notExecuted)
         case .stop:
-            let ids = entries.map(\.child.id)
-            let drainers = entries.map(\.child.id.drainer)
-            let stopped = try await stopExisting(among: ids)
+            let ids = policy == .overwrite ? entries.map(\.child.id) : try await estatesWithKeys(of: entries).map(\.0)
+            let drainers = ids.map(\.drainer)
+            let stopped = policy == .overwrite ? try await stopExisting(among: ids) : 0
             if try await stopExisting(among: drainers) > 0 {
                 try await askMembers(StoreInquiry(.discard, about: drainers))
             }
@@ -73,6 +80,16 @@ extension HubRuntime {
             try await ask(replicaStores.map { ($0, StoreInquiry(.release, heads)) })
         }
         return 0
+    }
+
+    /// What stopped processes have left to their outbox drainers, where that includes idempotency keys.
+    private func estatesWithKeys(of entries: [BackupEntry]) async throws(HubError) -> [(ChildID, SystemState)] {
+        var estates: [(ChildID, SystemState)] = []
+        for child in entries.map(\.child.id) {
+            let estate = try await handler.systemStates.estate(of: child, by: nil)
+            if !estate.keys.isEmpty || estate.digests.count > 0 { estates.append((child, estate)) }
+        }
+        return estates
     }
 
     /// Stops a page of all processes, except the declared ones.

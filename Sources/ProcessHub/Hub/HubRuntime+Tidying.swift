@@ -7,7 +7,7 @@ internal import Logging
 internal import Synchronization
 
 // Background upkeep of the store's ``TimerIndex``. One task deletes the entries that no state needs any more. Another
-// reads all states now and then, and adds any entry that is missing.
+// reads all states now and then, adds any entry that is missing, and cleans the states that hold removed data.
 
 extension HubRuntime {
     func tidyRepeatedly() async {
@@ -19,12 +19,11 @@ extension HubRuntime {
         }
     }
 
-    /// On one member, deletes the chunks of differences that a crash has left behind. It rests as ``tidyIndex()`` does.
+    /// On one member of each store, deletes the chunks that a crash has left behind. It rests as ``tidyIndex()`` does.
     ///
     /// - Returns: how long it has worked.
     func tidyChunks() async throws -> Duration {
-        guard let storage, durability.settings.savesDifferences,
-            TimerEntrySearch.isRun(on: calls.name, among: members, isShared: true)
+        guard let storage, TimerEntrySearch.isRun(on: calls.name, among: members, isShared: storage.isShared)
         else { return .zero }
         var last = ChildID?.none
         var worked = Duration.zero
@@ -89,7 +88,7 @@ extension HubRuntime {
             pause = Limits.sweepPause.lowerBound
             guard readsIndex, let storage else { continue }
             do {
-                if deploy.withLock({ $0.releases.hasEarlierLibrary }) {
+                if deploy.withLock({ $0.releases.leavesRemovedData }) {
                     hasEnded = false
                     try await write([StoredForm.write(earlierReleaseSeenAt: calls.wall)], to: storage)
                 }
@@ -124,8 +123,48 @@ extension HubRuntime {
         guard case .read(let search) = step else { return step }
         let page = try await storage.records(after: search.last)
         try await addTimerEntries(for: page, in: storage)
+        for record in page { try await compactIfNeeded(record, in: storage) }
         try await write([StoredForm.write(search.advanced(to: page.last?.key.child))], to: storage)
         return step
+    }
+
+    /// Wakes a sleeper whose stored state holds removed data, as ProcessHub 1.6 and earlier leave it. Its instance then
+    /// writes the state anew.
+    private func compactIfNeeded(_ record: StoredRecord, in storage: HubStorage) async throws {
+        let id = record.key.child
+        guard !id.isSystem, let value = try await storage.whole(record.value, of: id),
+            let copy = try? StoredForm.copy(from: value, version: record.version, at: 0), let kind = copy.child?.kind,
+            let contents = try? FramedStateContents(copy.state), case let plan = calls.kinds.plan(of: kind),
+            contents.needsCompaction(
+                isJournaled: plan?.systemState.isJournaled ?? !contents.changes.isEmpty, hasSecrets: hasSecrets(kind))
+        else { return }
+        guard let (_, found) = await lookUp([id]).first else {
+            throw HubStorage.Fault(description: "\(id) cannot be read")
+        }
+        guard !isKnown(id), let found, let fault = await wake([found], atMost: Limits.callDeadline)[id] else { return }
+        if fault.code.isTransient, fault.code != .noOwner { throw fault }
+        logger.warning("\(Escaped("\(id) keeps removed data in the store until it can wake: \(fault.message)"))")
+    }
+
+    private func hasSecrets(_ kind: ProcessKind) -> Bool {
+        (calls.kinds.plan(of: kind)?.type as? any Entity.Type)?.secretProperties.isEmpty == false
+    }
+
+    /// Returns a saved state without removed data, for a copy that is kept. It applies the journal of a kind that has
+    /// secrets, unless that fails.
+    func compacted(_ copy: FoundCopy, of child: Child) async -> FoundCopy {
+        var copy = copy
+        var applied: FramedStateContents.Encoded?
+        if calls.kinds.plan(of: child.kind)?.systemState.isJournaled == true, hasSecrets(child.kind), copy.hasState,
+            calls.penalties.penalty(of: ProcessID(hub: id, child: child.id), child.kind)?.last.site != .querying
+        {
+            let code = ProcessCode(.querying, of: child.id, child.kind, owner: handler.owner, on: instances)
+            applied = try? await code.run { [state = copy.state] in
+                try await FramedStateContents(instances.flattened(state, of: child, in: id)).state
+            }
+        }
+        copy.state = (try? copy.state.compacted(applied: applied)) ?? copy.state
+        return copy
     }
 
     private func write(_ writes: [StoreWrite], to storage: HubStorage) async throws {

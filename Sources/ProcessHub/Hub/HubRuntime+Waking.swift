@@ -119,9 +119,20 @@ extension HubRuntime {
         return request
     }
 
+    /// Why a call may not create this entity. One that is stored already can still be woken.
+    private func refusal(toCreate spec: Child) -> HubError? {
+        do { try spec.id.rawValue.checkComposed("its key") } catch {
+            let isEntity = calls.kinds.plan(of: spec.kind)?.entity != nil
+            // The name of a job or a backfill comes from the program, and not from a user.
+            if isEntity, spec.kind != .job, spec.kind != .backfill { return error }
+        }
+        return nil
+    }
+
     /// Begins to wake the process for a call that has found none, or says why it cannot. It does not wait for the wake.
     func wakeIfPossible(_ process: ProcessID, calledAt: Instant, priority: CallPriority?) -> WakeProgress {
-        var request = request(toWake: process.child, spec: process.spec, calledAt: calledAt)
+        let refusal = process.spec.flatMap(refusal(toCreate:))
+        var request = request(toWake: process.child, spec: refusal == nil ? process.spec : nil, calledAt: calledAt)
         request.priority = priority
         switch wakes.driver.inspect({ $0.admit(request) }) {
         case .wakes(let event):
@@ -132,7 +143,7 @@ extension HubRuntime {
             wakes.driver.postSoon(event)
             return .underWay
         case .waits: return .underWay
-        case .unknown: return .unknown
+        case .unknown: return refusal.map { .failed($0) } ?? .unknown
         case .unsure(let doubt): return .unsure(doubt)
         case .failed(let fault), .invalidID(let fault): return .failed(fault)
         case .restoring: return .failed(HubError(restoring: id))

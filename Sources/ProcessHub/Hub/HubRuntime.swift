@@ -28,8 +28,6 @@ final class HubRuntime: NodeComponent {
         /// The cached ids for the next pages of a listing.
         var listedAhead: ListedAhead?
         var hubTasks: [Task<Void, Never>] = []
-        /// The warning for each kind that has stored entities, and that no member runs.
-        var orphans: [ProcessKind: String] = [:]
         /// The initial state of each entity type. Queries need it to fill in properties that stored states lack.
         var freshStates: [ObjectIdentifier: any Sendable] = [:]
         /// How many stored entities of each kind lack fields.
@@ -75,6 +73,7 @@ final class HubRuntime: NodeComponent {
     let deploy: Mutex<DeployState>
     let inquiries = Questions<[UInt8]>()
     let wakes: Wakes
+    let signingKey = Mutex(SigningKey.Cache())
 
     let operationOrder = OperationOrder()
 
@@ -96,8 +95,7 @@ final class HubRuntime: NodeComponent {
             hub: id, node: calls.name, incarnation: calls.incarnation, seed: .random(in: 0 ... .max),
             settings: settings, clock: clock)
         environment = calls.makeEnvironment(
-            configuration.dependencies, configuration.interceptors, store: configuration.store,
-            swapsHot: configuration.migration is HotSwap)
+            configuration.dependencies, configuration.interceptors, store: configuration.store)
         let hooks = HookDispatcher(
             calls.deadlines, codec: calls.codec, faults: HookFaults(logger: logger, meters: calls.meters),
             environment: environment,
@@ -419,9 +417,7 @@ extension HubRuntime {
             defer { state.hasAnnouncedShutdown = true }
             return !state.hasAnnouncedShutdown
         }
-        guard isFirst, hooks.hears(.hubShutdown) else { return }
-        hooks.tell(.hubShutdown, id)
-        await hooks.settled(atMost: min(time, Limits.hookTime))
+        if isFirst { await hooks.announceShutdown(of: id, within: time) }
     }
 
     /// The time that a drain allows for stopping the children that do not move.
@@ -542,6 +538,13 @@ extension HubRuntime {
     }
 
     func ended() async {
+        async let told: Void = hooks.ended()
+        await release()
+        await told
+    }
+
+    /// Gives up what this node holds at the authority and in the store.
+    private func release() async {
         await authorityClient?.ended()
         if calls.hasCrashed { return }
         await handler.votes?.withdraw()

@@ -10,7 +10,10 @@ extension HubSetup {
     init(_ configuration: HubConfiguration, kinds plans: [KindPlan], distance: Double) {
         self.init()
         for plan in plans { kinds[plan.kind] = Kind(plan) }
-        for type in configuration.processes { kinds[type.kind]?.startDeadline = type.startDeadline }
+        for type in configuration.processes {
+            kinds[type.kind]?.startDeadline = type.startDeadline
+            kinds[type.kind]?.restarts = configuration.restarts(of: type)
+        }
         declared = configuration.children.map(\.id)
         undeclared = configuration.undeclaredChildren
         restarts = configuration.restarts
@@ -18,7 +21,7 @@ extension HubSetup {
         distribution = configuration.distribution
         migration = configuration.migration
         redundancy = configuration.redundancy
-        partition = configuration.partition
+        chosenPartition = configuration.chosenPartition
         synchronization = configuration.synchronization
         store = configuration.store.map { $0.isShared ? .shared : .local } ?? .none
         storeReadsInWrites = configuration.store is any ReadingInWrites
@@ -28,12 +31,29 @@ extension HubSetup {
         savesDifferences = configuration.savesDifferences
         minimumMembers = configuration.minimumMembers
         formerMembersTime = configuration.formerMembersTime
-        waitsForMissingMembers = configuration.waitsForMissingMembers
         stopRetention = configuration.stopRetention
         clockTolerance = configuration.clockTolerance
         self.distance = distance
         sleepsAboveMemory = configuration.sleepsAboveMemory
         memoryLimit = configuration.memoryLimit.map(UInt64.init) ?? .max
+    }
+}
+
+extension HubConfiguration {
+    func restarts(of type: any HubProcess.Type) -> RestartSettings {
+        var own = restarts
+        type.configure(restarts: &own)
+        return own
+    }
+
+    /// The strategy that ``HubSetup`` gives the hub if the user chooses none.
+    var defaultPartition: any PartitionStrategy {
+        var setup = HubSetup(self, kinds: [], distance: 1)
+        for type in processes {
+            setup.kinds[type.kind, default: HubSetup.Kind()].saving = type is any Handover.Type ? .synchronous : nil
+            setup.kinds[type.kind]?.replication = type is any Replicated.Type ? .synchronous : nil
+        }
+        return setup.partition
     }
 }
 
@@ -43,6 +63,7 @@ extension HubSetup.Kind {
         saving = plan.handover?.saving.pace
         replication = plan.replication?.pace
         isEntity = plan.entity != nil
+        keepsHistory = plan.entity?.history != nil
         mayHaveBody = !plan.hasNoBody
         isConcurrent = plan.isConcurrent
         hasReplicaReads = plan.replication?.reads.isEmpty == false
@@ -50,5 +71,9 @@ extension HubSetup.Kind {
 }
 
 extension CopyPlan {
-    fileprivate var pace: HubSetup.Pace { HubSetup.Pace(interval: interval, isSynchronous: isSynchronous) }
+    fileprivate var pace: HubSetup.Pace {
+        var pace = HubSetup.Pace(interval: interval, isSynchronous: isSynchronous)
+        pace.isDefault = isDefault
+        return pace
+    }
 }

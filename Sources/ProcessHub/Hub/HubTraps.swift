@@ -17,6 +17,9 @@ final class HubTraps: Sendable {
     private let hooks: HookDispatcher
     private let logger: Logger
     private let reading = Mutex<Task<Void, Never>?>(nil)
+    private let quarantines = Mutex<[NodeName: Penalties]>([:])
+    /// Lookups check this first, to avoid the lock.
+    private let hasQuarantines = Atomic(false)
     private let isRead = Latch()
     /// Opens when the last change is in the store.
     private let written = Mutex<Latch?>(nil)
@@ -40,11 +43,22 @@ final class HubTraps: Sendable {
             }
             hooks.tell(.processTrapped, ProcessTrap(trap))
         case .quarantined(let penalty):
+            let pause: Logger.Metadata = penalty.pause.map { ["pause": "\($0)"] } ?? [:]
             logger.error(
                 penalty.cause == .kind ? "a kind is quarantined after traps" : "a process is quarantined after traps",
-                metadata: Self.metadata(of: penalty.last))
+                metadata: Self.metadata(of: penalty.last).merging(pause) { first, _ in first })
             hooks.tell(.quarantineBegan, Quarantine(penalty))
+        case .quarantineEnded(let kind):
+            logger.notice("the quarantine of a kind has ended", metadata: ["kind": "\(Escaped(kind.rawValue))"])
+        case .quarantinesChanged(let all):
+            quarantines.withLock { $0 = all }
+            hasQuarantines.store(!all.isEmpty, ordering: .relaxed)
         }
+    }
+
+    /// The quarantines that apply on each member. Members without one are left out.
+    var quarantinesOfMembers: [NodeName: Penalties] {
+        hasQuarantines.load(ordering: .relaxed) ? quarantines.withLock { $0 } : [:]
     }
 
     private static func metadata(of trap: Trap) -> Logger.Metadata {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 internal import Logging
 internal import Synchronization
 
@@ -31,6 +32,7 @@ extension Instances: InstanceHost {
             calls.server.close(instance, successor: end.successor)
         case .leave(let remains): leave(remains, of: instance)
         case .forget:
+            calls.server.stopWatchingForChanges(of: instance)
             refile(instance, isUnreachable: false)
             if instance.phase == .ended { instance.info.release(instance) }
         case .runTurns(let turns): calls.server.run(turns, in: instance)
@@ -48,10 +50,12 @@ extension Instances: InstanceHost {
             }
         case .suspended: instance.copies?.suspended()
         case .altered: instance.copies?.altered()
+        case .snapshot(.success, nil) where instance.hasBodyThrown.load(ordering: .relaxed): instance.copies?.took(nil)
         case .snapshot(let result, nil): instance.owner.copies?.took(result, of: instance)
         case .snapshot(let result, let reader?):
             instance.state.withLock { $0.inFlightWork.readers.removeValue(forKey: reader) }?.fulfill(result)
         case .stopping: instance.copies?.stopping()
+        case .failing: instance.copies?.failing()
         case .copyLast(let state): instance.copies?.took(state, isLast: true)
         case .begin(.awaitCopies, let id): awaitCopies(id, of: instance)
         case .begin(let work, let id):
@@ -95,12 +99,8 @@ extension Instances: InstanceHost {
         displaced?.post(.replaced(.stopped))
     }
 
-    /// Tells the hub, the system state and the copies that the instance has ended.
+    /// Tells the system state and the copies that the instance has ended.
     private func leave(_ remains: InstanceEnd.Remains, of instance: Instance) {
-        // A state-only instance has no actor, only an encoded state. If no copy has that state, hand it to the hub.
-        if let state = instance.stateOnly?.state, instance.copies?.hasState != true {
-            instance.owner.report(.sealed(instance.activation, state))
-        }
         // Tell the copies last: that releases the waiting replies, and the system state must have ended by then.
         defer { instance.owner.copies?.ended(instance, remains) }
         guard let (isStopped, sends) = remains.systemState else { return }
@@ -108,6 +108,16 @@ extension Instances: InstanceHost {
             instance.owner.systemStates?.slept(systemState, of: instance.child)
         }
         instance.info.systemState?.end(instance, isStopped: isStopped, sends: calls.hasCrashed ? .stay : sends)
+    }
+
+    /// Delivers the sends in a state that no instance will get.
+    func deliverSends(in state: HandedState, of child: ChildID, _ kind: ProcessKind, for owner: InstanceOwner) {
+        guard state.isFramed, !calls.hasCrashed, let delegate = owner.systemStates,
+            let contents = try? FramedStateContents(state)
+        else { return }
+        let systemState = calls.server.systemState(of: InstanceInfo(), calls.kinds.plan(of: kind))
+        systemState.adopt(state, contents, hasSecrets: false)
+        systemState.orphan(of: owner.process(child), delegate)
     }
 
     private func startBody(of instance: Instance) {

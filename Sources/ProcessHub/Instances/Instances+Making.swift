@@ -174,7 +174,12 @@ extension Instances {
                 info.release(instance)
                 return .startFailed(.initializerThrew(Self.text(of: error)))
             }
-            if let entity = plan.entity, let process { await entity.made(process) }
+            if let entity = plan.entity, let process {
+                await entity.made(process)
+                if instance.copies?.hasState == true, !plan.kind.isSystem {
+                    await code.run { await compareInitialState(of: process, as: child, in: instance) }
+                }
+            }
         }
         if let process { instance.replacePlaceholder(process, info) }
         // An entity that expires needs a system state for its timer. A speculative start is followed by a call or a
@@ -192,17 +197,44 @@ extension Instances {
                 return .startFailed(StartFault(.startFailed, Self.text(of: error)))
             }
         }
+        if start?.state == nil, let failure = await refusal(ofNew: instance, info) { return .stateRefused(failure) }
         if let state = start?.state {
             if let failure = await give(state, to: instance, as: turn) {
-                logIfUnreadable(failure, of: instance)
+                logRefusedState(failure, of: instance, isRetried: order.cause == .restart && !order.isFresh)
                 return .stateRefused(failure)
             }
         } else if plan.systemState.isJournaled {
             _ = await takeState(of: instance)  // The journal begins with the state that the initializer made.
         }
         if order.cause == .restart { await resumeAfterRevert(instance) }
-        if owner.signal.tells(order.role) { await tellRole(to: instance, as: turn) }
+        if owner.signal != nil { await tell(order.role, to: instance, as: turn) }
         return .made(start)
+    }
+
+    /// Returns why an entity may not start empty: its type may have been renamed. The start's deadline ends the wait.
+    private func refusal(ofNew instance: Instance, _ info: InstanceInfo) async -> String? {
+        guard let kind = instance.kind.entity?.kind, let why = await info.environment?.releases.checkedRefusal(of: kind)
+        else { return nil }
+        if Task.isCancelled { return why }
+        let failure = UnreadableState(of: kind, HubError(.invalidConfiguration, why, outcome: .notExecuted)).description
+        calls.observatory.note(unreadable: ProcessID(hub: instance.owner.visibleHub, child: instance.child), failure)
+        return failure
+    }
+
+    /// Has a new entity saved before its first answer, if the initial states of its kind vary. To find that out at once,
+    /// the node makes the kind's first entity twice.
+    private func compareInitialState<P: HubProcess>(of process: P, as child: Child, in instance: Instance) async {
+        let (plan, states) = (instance.kind, instance.kind.initialStates)
+        func note(_ actor: any DistributedActor) async {
+            if !states.vary, let state = await plan.handover?.comparable(actor, calls.stateCodec) { states.note(state) }
+        }
+        if states.first.withLock({ $0 == nil }),
+            let twin = try? await makeUnattached(P.self, plan, from: child, in: instance.owner.visibleHub)
+        {
+            await note(twin.actor)
+        }
+        await note(process)
+        if states.vary { process.id.info?.entity?.needsSave.store(true, ordering: .relaxed) }
     }
 
     /// Makes a state-only instance, or fails the start if none was ordered or it would have no state.
@@ -238,13 +270,15 @@ extension Instances {
         return makeStateOnly(instance, order, from: start)
     }
 
-    /// Logs a state that cannot be decoded. If a timer caused the wake, no caller would see the error.
-    private func logIfUnreadable(_ failure: String, of instance: Instance) {
-        guard failure.hasPrefix(StartFault.unreadablePrefix), instance.kind.logsUnreadable(at: Clock.elapsed()) else {
-            return
-        }
+    /// Logs a state that cannot be decoded or applied, where no caller may see the error: a timer has caused the wake,
+    /// or the hub starts the process again without that state.
+    private func logRefusedState(_ failure: String, of instance: Instance, isRetried: Bool) {
+        guard isRetried || failure.hasPrefix(StartFault.unreadablePrefix),
+            instance.kind.logsUnreadable(at: Clock.elapsed())
+        else { return }
         logger.error(
-            "a process cannot start",
+            isRetried
+                ? "a process cannot start from its last state, and tries the last saved one" : "a process cannot start",
             metadata: ["process": "\(Escaped("\(instance.id)"))", "why": "\(failure.escaped)"])
     }
 

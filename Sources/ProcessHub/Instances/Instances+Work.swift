@@ -33,7 +33,7 @@ extension Instances {
         case (.merge(let state, let mailbox), _, _):
             result = .done(id, failure: await merge(state, into: instance, mailbox))
         case (.awaitSystemState, _, _): await instance.info.systemState?.untilSnapshotsUnblocked()
-        case (.tellRole, _, _): await tellRole(to: instance)
+        case (.tellRole(let role), _, _): await tell(role, to: instance)
         case (.terminate(let end), _, _): if !calls.hasCrashed { await terminate(instance, end) }
         case (.label(let state), let stream?, let durability?):
             result = .stateLabelled(id, await durability.label(state, of: stream.id))
@@ -86,7 +86,7 @@ extension Instances {
         if let kept = instance.stateOnly?.state, kept.isFramed, let contents = try? FramedStateContents(kept) {
             let kind = instance.stateOnly?.kind ?? instance.kind.kind
             let systemState = calls.server.systemState(of: instance.info, calls.kinds.plan(of: kind))
-            systemState.adopt(kept, contents)
+            systemState.adopt(kept, contents, hasSecrets: false)
             systemState.state.withLock { $0.scheduler.settings.kind = kind }
         }
         let drainer = instance.owner.systemStates?.drainer(of: instance.child)
@@ -156,23 +156,26 @@ extension Instances {
 
     func runBody(of instance: Instance) async {
         var failure: String?
+        bodies.add(instance)
         do {
             if let process = instance.actor as? any HubProcess, instance.read({ $0.body == .runs }) {
                 try await Placement.$current.withValue(Placement(in: instance)) {
-                    try await code(.body, of: instance).run { try await process.runLocally() }
+                    try await code(.body, of: instance).run { try await process.runLocally(in: instance) }
                 }
                 if !Task.isCancelled { noteReturn(ofBodyOf: instance) }
             }
         } catch _ where Task.isCancelled {
             // An error from a cancelled body is not a failure.
         } catch {
-            logger.error(
-                "a process failed",
-                metadata: ["process": "\(Escaped("\(instance.id)"))", "error": "\(type(of: error))"])
+            let cause = "\(type(of: error))"
+            failureLog.note(
+                "a process failed", of: instance.id, instance.kind.kind, cause: cause, ["error": "\(cause)"])
             failure = String(describing: error).capped(bytes: Limits.shownBytes)
         }
+        bodies.remove(instance)
         if Task.isCancelled { instance.hadCancelledBody.store(true, ordering: .relaxed) }
         instance.post(.bodyEnded(failure: failure))
+        instance.hasBodyThrown.store(false, ordering: .relaxed)
     }
 
     /// Warns if a `run()` that was cancelled once and started again has returned without a stop.
@@ -186,9 +189,11 @@ extension Instances {
             fix: "make the stream in run(), and keep the waiting work in a property")
     }
 
-    func tellRole(to instance: Instance, as turn: TurnID? = nil) async {
+    func tell(_ role: Role, to instance: Instance, as turn: TurnID? = nil) async {
+        instance.info.update { $0.role = role }
+        guard instance.owner.signal?.tells(role) == true else { return }
         await code(.roleChange, of: instance).run(as: turn) {
-            await (instance.actor as? any HubProcess)?.tell(instance.role)
+            await (instance.actor as? any HubProcess)?.tell(role)
         }
     }
 
@@ -200,18 +205,19 @@ extension Instances {
                 await (instance.actor as? any HubProcess)?.tell(TerminationReason(end.reason))
             }
         }
-        guard end.reason == .superseded, instance.kind.handover == nil, !instance.kind.hasNoEnd,
-            instance.info.environment?.swapsHot == true
-        else { return }
-        instance.kind.warn(
-            .startsBeforeEnd, logger,
-            "a move makes the new instance before the old one's terminate, so its initializer misses what that saves",
-            fix: "set the hub's migration to .coldSwap, or conform the kind to Handover")
     }
 }
 
 extension HubProcess {
-    fileprivate nonisolated func runLocally() async throws { try await whenLocal { try await $0.run() } }
+    fileprivate nonisolated func runLocally(in instance: Instance) async throws {
+        try await whenLocal { process in
+            do { try await process.run() } catch {
+                if !Task.isCancelled { instance.hasBodyThrown.store(true, ordering: .relaxed) }
+                throw error
+            }
+        }
+    }
+
     fileprivate nonisolated func tell(_ role: Role) async { await whenLocal { await $0.roleChanged(to: role) } }
     fileprivate nonisolated func tell(_ end: TerminationReason) async { await whenLocal { await $0.terminate(end) } }
 }

@@ -26,9 +26,11 @@ final class Instances: Sendable {
     let calls: CallDriver
     let actorSystem: HubActorSystem
     let logger: Logger
+    let failureLog: FailureLog
     let state = Mutex(State())
     /// Transfers large process states to and from other nodes.
     let carrier: StateCarrier
+    let bodies: BodySampler
     let standIn: (any DistributedActor, InstanceInfo)
     /// The earliest time for the next `sched_yield`, in nanoseconds.
     let nextYield = Atomic<Int64>(.min)
@@ -40,7 +42,11 @@ final class Instances: Sendable {
         self.calls = calls
         self.actorSystem = actorSystem
         self.logger = logger
+        failureLog = FailureLog(logger) { [deadlines = calls.deadlines] time, action in
+            _ = deadlines.add(.action(action), at: Clock.elapsed().advanced(by: time))
+        }
         carrier = StateCarrier(calls.deadlines)
+        bodies = BodySampler(calls.observatory)
         standIn = (NoProcess(actorSystem: actorSystem), InstanceInfo())
     }
 

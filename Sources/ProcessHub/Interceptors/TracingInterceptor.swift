@@ -12,14 +12,15 @@ internal import Tracing
 /// A cast has a producer span and a consumer span instead. The other spans are internal:
 ///
 /// - `process_hub activity NAME` is one attempt of an activity. It continues the trace of the call that performed it.
+/// - `process_hub continuation` begins a new trace after 50 sends or activities in a row, and links to the old one.
 /// - `process_hub transaction attempt` is one attempt of a transaction, on the caller's node.
 /// - `process_hub transaction wait` is an entity's wait for the later entities of that attempt, and for the commit.
 /// - `process_hub wake` finds and starts a process, inside the call that caused it.
 /// - `process_hub move` is one attempt to move a process, on the node that it leaves.
 ///
 /// All have the attributes `process_hub.hub`, `process_hub.child` and `process_hub.node`, and a move has
-/// `process_hub.target`. A failed call or wake has `error.type`, and `process_hub.outcome` if the error is a
-/// ``HubError``.
+/// `process_hub.target`. A failed call, wake or activity has `error.type`. A call or wake also has
+/// `process_hub.outcome` if the error is a ``HubError``.
 ///
 /// The variable `OTEL_SEMCONV_STABILITY_OPT_IN` chooses the form of the RPC attributes:
 ///
@@ -32,9 +33,11 @@ internal import Tracing
 ///
 /// Only the headers that the instrument injects are sent. If they exceed 2 KiB, the longest are dropped. Sends,
 /// activities and their answer methods continue the trace too. They save up to 256 bytes of the headers whose names
-/// contain `trace`, `span` or `b3`, and no baggage. A timer begins a new trace, or a repeating one would never end it.
+/// contain `trace`, `span` or `b3`, and no baggage. A `tracestate` that does not fit loses entries from its end. A timer
+/// begins a new trace, or a repeating one would never end it.
 ///
-/// A call over HTTP continues its `traceparent`. Initializers and `run()` get no context.
+/// A request to the admin API or a gateway continues its `traceparent`. A gateway takes no baggage from its clients.
+/// Initializers and `run()` get no context.
 public struct TracingInterceptor: CallInterceptor {
     /// Which attribute names to use: those from before version 1.37 of OpenTelemetry's conventions, those from after
     /// it, or both. The versions give `rpc.method` different values, so the earlier value stays until the operator opts

@@ -3,19 +3,22 @@
 internal import Distributed
 internal import HubCore
 internal import HubWire
+internal import Synchronization
 
 /// What the runtime needs to know of an ``Entity`` type, beyond its ``KindPlan``: its settings, the methods that the
 /// library adds, and type-erased closures that begin and conclude its atomic calls.
 struct EntityPlan: Sendable {
     /// An empty map in CBOR.
-    private static let noArguments: [UInt8] = [0xA0]
+    static let noArguments: [UInt8] = [0xA0]
 
     let idle: Duration?
     let expiry: Duration?
     let history: Duration?
     let secrets: SecretProperties
-    /// Whether the state may contain class instances, which a copy of the state would share.
+    /// Whether the state may contain something that a copy of it would share, such as a class instance.
     let hasObjects: Bool
+    /// Where `state` lies in the actor's memory; `nil` if it is computed or has a wrapper.
+    let stateOffset: Int?
     /// Whether a snapshot may use the bytes of the last one. A journaled entity would pay for that with a copy of its
     /// state, and rarely encodes it.
     let reusesEncoding: Bool
@@ -33,6 +36,8 @@ struct EntityPlan: Sendable {
     let step: MethodPlan
     /// Notes the state that the initializer has made.
     let made: @Sendable (any DistributedActor) async -> Void
+    /// Accepts or undoes a change that was made between calls.
+    let noticeChange: @Sendable (any DistributedActor) async -> Void
     /// Opens an atomic call. Returns `false` for a call that re-enters the entity from its own running call. Only the
     /// outermost call is concluded.
     let beginCall: @Sendable (any DistributedActor) async throws -> Bool
@@ -51,6 +56,23 @@ struct EntityPlan: Sendable {
         // hosts the entity uses the kind's own idle time.
         spec.idle = idle ?? Limits.entityIdle
         return spec
+    }
+}
+
+/// Whether the initializer of an entity's kind makes different states, as with `UUID()`. An answer may show such a state,
+/// and no later instance could make it again.
+final class InitialStates: Sendable {
+    /// The comparable encoding of the first one that this node has made.
+    let first = Mutex<[UInt8]?>(nil)
+    private let haveDiffered = Atomic(false)
+
+    var vary: Bool { haveDiffered.load(ordering: .relaxed) }
+
+    func note(_ state: [UInt8]) {
+        first.withLock { first in
+            if first == nil { first = state }
+            if first != state { haveDiffered.store(true, ordering: .relaxed) }
+        }
     }
 }
 

@@ -21,6 +21,7 @@ final class KindPlan: Sendable {
     let replication: CopyPlan?
     let systemState: SystemStatePlan
     let entity: EntityPlan?
+    let initialStates = InitialStates()
     let checksReads: Bool
     /// Whether its methods run through `CallServer.supervise`. It is stored, because testing `entity` would copy that
     /// plan in every call.
@@ -32,6 +33,7 @@ final class KindPlan: Sendable {
     private let bodyIsUsual = Atomic(false)
     private let endIsUsual = Atomic(false)
 
+    var keepsStateAfterFailure: Bool { handover?.keepsStateAfterFailure == true }
     var hasNoBody: Bool { bodyIsUsual.load(ordering: .relaxed) }
     var hasNoEnd: Bool { endIsUsual.load(ordering: .relaxed) }
     /// Called by the default `run` and `terminate`, which shows that the kind does not implement them.
@@ -83,7 +85,7 @@ final class KindPlan: Sendable {
         #if DEBUG
             checksReads =
                 handover?.saving.reads.isEmpty == false && !isConcurrent && !systemState.isJournaled
-                && !ignoredWarnings.contains(.changingRead)
+                && entity == nil && !ignoredWarnings.contains(.changingRead)
         #else
             checksReads = false
         #endif
@@ -149,6 +151,8 @@ struct CopyPlan: Sendable {
     let interval: Duration
     let isSynchronous: Bool
     let reads: Set<MethodName>
+    /// Whether the kind has not chosen this pace.
+    var isDefault = false
 }
 
 /// How the state of a kind is taken from one instance and given to another.
@@ -156,6 +160,7 @@ struct HandoverPlan: Sendable {
     let version: Int
     /// How often the state is saved to a store.
     let saving: CopyPlan
+    let keepsStateAfterFailure: Bool
     /// Takes an actor's state. The result does not contain the mailbox's data yet.
     let take: @Sendable (any DistributedActor, Codec) async throws -> HandedState
     let give: @Sendable (HandedState, any DistributedActor, Codec) async throws -> Void

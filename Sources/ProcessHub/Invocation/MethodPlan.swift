@@ -24,6 +24,8 @@ final class MethodPlan: Sendable {
     /// Whether a parameter is or holds a distributed actor, so that a local call has to pass a reference to it.
     let takesActors: Bool
     @usableFromInline let returnsActors: Bool
+    /// Whether an argument or the result may hold an object. Even a local call is encoded then, so that it shares none.
+    let passesObjects: Bool
     private static let lastOrdinal = Atomic<Int>(0)
     /// A turn that takes this long must have waited for something. It is several ticks of the coarse clock, and more
     /// than a usual time slice.
@@ -57,6 +59,7 @@ final class MethodPlan: Sendable {
         func isEmpty<Value>(_: Value.Type) -> Bool { MemoryLayout<Value>.size == 0 }
         hasEmptyParameter = execution?.parameters.contains { isEmpty($0) } ?? false
         takesActors = execution?.parameters.contains(where: References.isCarried) ?? true
+        passesObjects = execution.map { $0.parameters + [$0.result] }?.contains { TypeLayout($0).hasObjects } == true
         returnsActors = execution.map { References.isCarried(by: $0.result) } ?? true
     }
 

@@ -90,6 +90,7 @@ struct ReadRows {
         var metadata: [String: MetadataValue] = [:]
         var tags: Set<String> = []
         var failures = 0
+        var failedOn: FailedHost?
         static let nothing = About()
     }
 
@@ -188,6 +189,7 @@ extension ReadRows {
             entry.metadata = more.about.metadata
             entry.tags = more.about.tags
             entry.failures = more.about.failures
+            entry.failedOn = more.about.failedOn
             entry.others = more.others.map(ChildHost.init)
         }
         return entry

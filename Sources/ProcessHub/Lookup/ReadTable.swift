@@ -130,14 +130,14 @@ extension ReadTable {
     /// - Parameter isComing: whether the child has yet to start on its host.
     func publish(
         _ content: ReadRow.Content, of id: ProcessID, isComing: Bool = false, failures: Int = 0,
-        isUnregistered: Bool = false
+        failedOn: FailedHost? = nil, isUnregistered: Bool = false
     ) {
         write(id) { rows, hash in
             switch content {
             case .gone: rows.forget(id, hash)
             case .desired(let kind, let metadata, let tags, let hosts):
                 let whereabouts = ReadRows.Whereabouts(hosts: hosts, isComing: isComing, isUnregistered: isUnregistered)
-                let about = ReadRows.About(metadata: metadata, tags: tags, failures: failures)
+                let about = ReadRows.About(metadata: metadata, tags: tags, failures: failures, failedOn: failedOn)
                 rows.setDesired(id, hash, kind, whereabouts, about)
             }
         }

@@ -8,15 +8,20 @@ public struct RegistryEntry: Hashable, Sendable {
     public let id: ChildID
     /// The name of the child's process type, which this node need not have registered.
     public let kind: ProcessKind
-    /// The host that receives calls; `nil` while the child is starting, moving or restarting.
-    public let host: ChildHost?
+    /// The host that receives calls; `nil` while the child is starting, moving, restarting or quarantined.
+    public internal(set) var host: ChildHost?
+    /// Why the child does not run, if it or its kind keeps trapping.
+    public internal(set) var quarantine: Quarantine?
     /// The tags from the child's start or last update, without the changes of `alter` hooks.
     public internal(set) var tags: Set<String> = []
     /// The metadata from the child's start or last update, without the changes of `alter` hooks.
     public internal(set) var metadata: [String: MetadataValue] = [:]
-    /// The number of consecutive exits or failed starts; 0 while the child runs. The hub retries with a backoff that
-    /// grows with this count. `hub.restart` retries immediately.
+    /// The number of exits and failed starts in a row, or within ``RestartSettings/window``; 0 while the child runs.
+    /// The hub retries with a backoff that grows with this count. `hub.restart` retries immediately.
     public internal(set) var failures = 0
+    /// Whether the child has failed ``RestartSettings/giveUpAfter`` times, and waits for `hub.restart`.
+    public var hasGivenUp: Bool { host == nil && failedOn?.stage == .gaveUp }
+    var failedOn: FailedHost?
     var others: [ChildHost] = []
     /// Whether the child is in its host's registry only, and unknown to the other members.
     package internal(set) var isUnregistered = false

@@ -26,6 +26,8 @@ enum Inquiry: Codable, Sendable {
     case counts
     /// For each process, why the member's release cannot read it and so fails to start it; otherwise `nil`.
     case unreadable([ProcessID])
+    /// For each process, a ``DowntimeReport``. 1.6 knows only `unreadable`.
+    case downtimes([ProcessID])
     /// By id, when the hub's next processes are due, in milliseconds since 1970.
     case due(HubID)
     /// `true`, after the member has taken over these failure reports from a node that leaves.
@@ -34,6 +36,8 @@ enum Inquiry: Codable, Sendable {
     case keep(NodeSample, Sampler.Source, releases: [ReleaseStart]?)
     /// Whether the member has stored a replica of these samples.
     case keepAll([NodeSample], Sampler.Source, releases: [ReleaseStart]?)
+    /// An array with the hub's ``SigningKey``, if the member has one.
+    case signingKey(HubID)
 }
 
 /// A node's inquiries that are in flight. They travel in the same frames as the state machines' messages, and the

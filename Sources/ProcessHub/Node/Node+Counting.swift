@@ -17,7 +17,11 @@ extension Node {
     /// Counts the processes that this node's registries list, on whichever member they run.
     package var childCounts: ChildCounts {
         var counts = ChildCounts()
-        for hub in hubs { calls.table.tally(hub.id, into: &counts) }
+        for hub in hubs {
+            var own = ChildCounts()
+            calls.table.tally(hub.id, into: &own)
+            counts.add(own, of: hub)
+        }
         return counts
     }
 }

@@ -43,8 +43,11 @@ extension Node {
         case .counts:
             return try encoded(
                 Dictionary(uniqueKeysWithValues: (childCounts.running[name] ?? [:]).map { ($0.rawValue, $1) }))
-        case .unreadable(let ids): return try encoded(ids.map(reasonOfUnreadable))
+        case .unreadable(let ids): return try encoded(ids.map { downtimeReport(of: $0).unreadable })
+        case .downtimes(let ids): return try encoded(ids.map(downtimeReport))
         case .due(let hub): return try encoded(await (components[hub] as? HubRuntime)?.nextDue() ?? [:])
+        case .signingKey(let hub):
+            return try encoded([await (components[hub] as? HubRuntime)?.knownSigningKey()].compactMap(\.self))
         case .failingWork(let entries):
             observatory.failingWork.withLock { for entry in entries { $0.update(entry) } }
             return try encoded(true)
@@ -85,7 +88,8 @@ extension Node {
         let failing = failing
         let loads = loads
         let store = storeLag
-        var troubled = Set(failing.map(\.id))
+        // The members' counts are added up, so a process that has moved on counts only for its new host.
+        var troubled = Set(failing.map(\.id).filter { restarts(of: $0) != nil })
         var stalls = [ProcessStall]()
         for hub in hubs {
             let stalled = hub.runtime.stalledChildren.sorted()
@@ -105,7 +109,7 @@ extension Node {
             queues: Array(
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
-            orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)),
+            orphans: Array(hubs.flatMap(\.runtime.refusedKinds).prefix(ObservationLimits.shownFailures)),
             activities: activities, overloads: calls.admissions.watch.current, strangers: nonMembers,
             methods: observatory.methods.withLock { $0 }.loads, releases: observatory.releases,
             failingWork: work.shown, moreFailingWork: work.more,
@@ -144,10 +148,15 @@ extension Node {
         .map { (id: $0.key, failure: $0.value) }.sorted { $0.failure.time > $1.failure.time }
     }
 
+    /// See ``HubMachine/restarts(of:)``.
+    func restarts(of id: ProcessID) -> (failures: Int, next: Instant?)? {
+        (components[id.hub] as? HubRuntime)?.driver.inspect { $0.restarts(of: id.child) }
+    }
+
     /// Combines a failure with the number of failed starts, and the time of the next restart.
     private func describe(_ failure: Observatory.Failure, of id: ProcessID) -> ProcessFailure {
-        let restarts = (components[id.hub] as? HubRuntime)?.driver.inspect { $0.restarts(of: id.child) }
-        // A process that is quarantined after a trap has a restart time in the far future, which is not shown.
+        let restarts = restarts(of: id)
+        // A process that has given up has a restart time in the far future, which is not shown.
         let wait = restarts?.next.flatMap { next -> Duration? in
             let now = Clock.elapsed()
             return now < next && next < now.advanced(by: .seconds(365 * 86_400)) ? now.duration(to: next) : nil

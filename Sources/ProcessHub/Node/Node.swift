@@ -53,7 +53,7 @@ public final class Node: Service, Home {
     /// The outer `nil` means that ``contain(_:)`` was not called.
     let containment = Mutex<Containment??>(nil)
     let cordonReasons = Mutex(CordonReasons())
-    let failingStarts = Mutex(FailingStarts())
+    let downtimes = Mutex(KnownDowntimes())
 
     /// Prepares a node. Settings are checked when it runs.
     ///

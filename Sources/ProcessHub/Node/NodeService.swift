@@ -170,9 +170,10 @@ extension Node {
     }
 
     private func makeDriver(_ settings: TransportSettings) -> NodeDriver {
+        var membership = calls.testHooks?.membership ?? MembershipSettings(roundTrip: network.roundTrip)
+        membership.discoversNodes = !plan.discovery.names.isEmpty || plan.discovery.usesStore
         let machine = NodeMachine(
-            name: name, incarnation: settings.identity.incarnation, traits: traits,
-            settings: calls.testHooks?.membership ?? MembershipSettings(roundTrip: network.roundTrip),
+            name: name, incarnation: settings.identity.incarnation, traits: traits, settings: membership,
             seed: .random(in: 0 ... .max))
         let handler = NodeEffectHandler(
             name: name, calls: calls, lifecycle: lifecycle, board: board, components: components,

@@ -3,12 +3,9 @@
 internal import HubCore
 internal import HubTransport
 
-/// Gives the command-line targets this program's version and a text decoder, from modules that they do not import.
+/// Gives the command-line targets this program's version, from modules that they do not import.
 package enum ThisProgram {
     /// The package's version, and the build, which tells programs apart.
     package static let version = "ProcessHub 1.6.0, build \(build)"
     package static let build = String(Release.current.number, radix: 16)
-
-    /// The text of a file as editors save it: UTF-8 or UTF-16, with or without a byte-order mark.
-    package static func text(ofSaved bytes: some Sequence<UInt8>) -> String? { SavedFile(bytes: bytes).text }
 }

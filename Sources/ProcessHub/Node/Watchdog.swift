@@ -293,3 +293,9 @@ extension Watchdog {
         _exit(status)
     }
 }
+
+extension GrowingPool {
+    /// More threads than a container has cores would use up its share early, and then all would be paused.
+    @discardableResult
+    fileprivate static func takeOver() -> Bool { takeOver(cores: MachineCores.available()) }
+}

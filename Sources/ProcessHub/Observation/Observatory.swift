@@ -80,6 +80,7 @@ extension Observatory {
             self.note(nil, of: instance.child, in: hub)
             failed(instance.child, in: hub, error)
         case .deactivated(let instance, _): add(.ended, instance.child, in: hub)
+        case .gaveUp(let child, _): add(.gaveUp, child, in: hub)
         case .childMoved(let child, let source, let target) where source == name:
             add(.moved, child, in: hub, target.rawValue) { $0.moves += 1 }
         case .moveFailed(let child, let target, let why): add(.notMoved, child, in: hub, "\(target): \(why.text)")

@@ -72,8 +72,11 @@ public struct ActivityRetry: Hashable, Sendable {
     /// The activity begins at most once. Use this for a service that takes no idempotency key.
     public static var never: Self { .attempts(1) }
 
-    /// At most `count` attempts. The first pause is the lower bound of `backOff`, and each later one is twice as long, up
-    /// to the upper bound. An attempt that a shutdown cancels does not count, unless `count` is 1.
+    /// Gives up after `count` failed attempts. The first pause is the lower bound of `backOff`, and each later one is
+    /// twice as long, up to the upper bound.
+    ///
+    /// An attempt that a shutdown cancels does not count. Among the first 1 000 attempts, nor does one that throws
+    /// ``RetryLater``, or one that has changed the checkpoint, which also resets the pause. If `count` is 1, all count.
     public static func attempts(_ count: Int, backOff: ClosedRange<Duration> = .seconds(1) ... .seconds(3_600)) -> Self
     {
         Self(attempts: count, backOff: backOff)
@@ -85,7 +88,7 @@ public struct ActivityContext: Sendable {
     /// A random UUID that is the same in every attempt, also after an operator's retry. Give it to the service as its
     /// idempotency key.
     public let key: String
-    /// The number of this attempt, from 1. It includes attempts that a shutdown has cancelled, so it can exceed the
+    /// The number of this attempt, from 1. It includes attempts that have used up no retry, so it can exceed the
     /// limit of ``Activity/retry``.
     public let attempt: Int
     /// The clock that processes read.

@@ -9,13 +9,14 @@ extension ActivityContext {
     /// Keeps a value that the next attempt can resume from. It never waits.
     ///
     /// The latest value is saved every two seconds, and when the attempt ends without a result. So only the loss of its
-    /// node loses one. The checkpoints of an attempt that was taken for lost are ignored. See <doc:Activities>.
+    /// node loses one. The checkpoints of an attempt that was taken for lost are ignored. An attempt that has changed the
+    /// checkpoint uses up no retry, so keep only progress in it. See <doc:Activities>.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unencodableArguments``, or ``HubError/Code/tooLarge`` if the encoded value
     ///   exceeds 256 KiB. The checkpoint before it stays then.
     public func checkpoint(_ value: some Encodable) throws(HubError) {
         let bytes: [UInt8]
-        do { bytes = try calls.codec.encode(value) } catch {
+        do { bytes = try calls.codec.encodeInOrder(value) } catch {
             throw HubError(.unencodableArguments, "the checkpoint cannot be encoded: \(error)", outcome: .notExecuted)
         }
         guard bytes.count <= Limits.checkpointBytes else {

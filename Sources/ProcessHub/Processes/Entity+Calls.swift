@@ -20,7 +20,7 @@ extension Entity {
     /// Opens a call, and keeps what a rollback needs.
     ///
     /// - Returns: `false` for a call-back.
-    /// - Throws: ``CallRefused`` if `run()` has changed the state since the last call.
+    /// - Throws: ``CallRefused`` if a change of the state since the last call was undone.
     func beginCall() throws -> Bool {
         guard let info = id.info, let cell = info.entity else { return false }
         let isCallBack = cell.state.withLock { cell in
@@ -29,8 +29,8 @@ extension Entity {
         }
         if isCallBack { return false }
         noticeChangeOutsideCalls()
-        if cell.watchesBody, cell.state.withLock({ exchange(&$0.hasUnreportedUndo, with: false) }) {
-            let why = "\(id): \(Self.bodyRefusal)"
+        if cell.state.withLock({ exchange(&$0.hasUnreportedUndo, with: false) }) {
+            let why = "\(id): \(Self.refusal(ofChangeIn: cell))"
             throw CallRefused(error: HubError(.invalidConfiguration, why, outcome: .notExecuted))
         }
         // A journaled entity is rolled back from its journal. Keeping the old state would make the call's first change
@@ -39,11 +39,7 @@ extension Entity {
             guard cell.kind.systemState.isJournaled, let journal = systemState.writer.journal else { return nil }
             return systemState.scheduler.changes.map { .journal(journal, $0) }
         }
-        let call = EntityCell.OpenCall(journal ?? .state(separate(state)))
-        #if DEBUG
-            if journal != nil { call.compared = actorSystem.calls.stateCodec.comparable(state) }
-        #endif
-        cell.state.withLock { $0.call = call }
+        cell.state.withLock { $0.call = EntityCell.OpenCall(journal ?? .state($0.settled ?? state as any Sendable)) }
         return true
     }
 
@@ -62,9 +58,11 @@ extension Entity {
         defer { settle() }
         if let error = unrecordedChange(by: call) {
             undo(call)
-            throw error
+            throw CallRefused(error: error)
         }
         if hasFailed { return undo(call) }
+        // A method that is listed in `reads` may have changed the state all the same.
+        if cell.hasReads, settledStateIfTouched(cell) != nil { cell.needsSave.store(true, ordering: .relaxed) }
         do throws(HubError) {
             if hasUnknown { try matchUnknownProperties(after: call) }
         } catch {
@@ -93,14 +91,20 @@ extension Entity {
         info.requestStop(always: true)
     }
 
-    /// Returns an error if a journaled entity has changed its state without `record(_:)`; only debug builds check this.
-    /// The call is then marked as having recorded, so that its rollback rebuilds the state.
+    /// Returns an error if a journaled entity has changed its state without `record(_:)`. The call is then marked as
+    /// having recorded, so that its rollback rebuilds the state.
     func unrecordedChange(by call: EntityCell.OpenCall) -> HubError? {
-        guard !call.hasRecorded, let before = call.compared, before != actorSystem.calls.stateCodec.comparable(state)
-        else { return nil }
+        guard let cell = id.info?.entity, cell.kind.systemState.isJournaled, settledStateIfChanged(cell) != nil else {
+            return nil
+        }
         call.hasRecorded = true
         let why = "\(Self.kind) is Journaled, so it must change its state with record(_:)"
         return HubError(.invalidConfiguration, why, outcome: .notExecuted)
+    }
+
+    /// Calls `unrecordedChange(by:)` from code that runs on the actor, but has it only as `any Entity`.
+    nonisolated func unrecordedChangeOnActor(by call: EntityCell.OpenCall) -> HubError? {
+        assumeIsolated { $0.unrecordedChange(by: call) }
     }
 
     private func undo(_ call: EntityCell.OpenCall) {
@@ -125,7 +129,7 @@ extension Entity {
         var changes = contents.changes
         for case .change(let version, let bytes) in since { changes.append((version, bytes)) }
         // The entity has accepted this state before, so every missing property may count as dropped.
-        if let base = contents.state { state = try Self.grow(base, to: freshState, with: codec) { _, _ in true }.value }
+        if let base = contents.state { assign(try Self.grow(base, to: freshState, with: codec) { _, _ in true }.value) }
         try (self as? any Journaled)?.replayOnActor(changes, with: codec)
     }
 }

@@ -10,7 +10,8 @@ internal import Synchronization
 // indexed like that of any call.
 //
 // The entity checks the *revision*, a hash of its state as JSON, and decodes the new state. It sets aside the old state
-// for an undo, and adopts the new one. It then publishes an event, which ends the streams that began with a snapshot.
+// without its secrets, for an undo, and adopts the new one. It then publishes an event, which ends the streams that
+// began with a snapshot.
 extension Entity {
     /// Builds the library's method that previews or applies an edit.
     static func editPlan(_ name: MethodName) -> MethodPlan {
@@ -98,10 +99,21 @@ extension Entity {
         }
         guard let aside = edit.aside else { return (nil, []) }
         let kept = try await delegate.state(setAsideAs: aside, of: id.child).state
-        let grown = try Self.grow(
-            (kept.stateVersion, kept.content), to: freshState, after: id.info?.environment?.releases,
-            with: actorSystem.calls.stateCodec)
-        return (grown, [])
+        return (try state(goingBackTo: PastState(version: kept.stateVersion, bytes: kept.content)), [])
+    }
+
+    /// The encoded state, with the values of a new entity in place of its secrets.
+    private func stateWithoutSecrets() throws -> [UInt8] {
+        let (codec, secrets) = (actorSystem.calls.stateCodec, secrets)
+        let bytes = try codec.encode(state: state, keeping: unknownProperties)
+        if secrets.paths.isEmpty { return bytes }
+        let past = PastState(version: UInt64(Self.stateVersion), bytes: secrets.copied(into: bytes, from: nil))
+        // A new entity may lack a secret that the type requires. The state can then be put back, but not decoded.
+        let decodable = try? secrets.decoding(past, from: freshState.flatMap { try? codec.encode($0) }) { bytes in
+            _ = try Self.grow((past.version, bytes), to: nil, after: nil, with: codec)
+            return bytes
+        }
+        return decodable ?? past.bytes
     }
 
     /// Returns a state with new values, which are JSON by path.
@@ -144,7 +156,7 @@ extension Entity {
         -> String?
     {
         let old = HandedState(
-            bytes: try actorSystem.calls.stateCodec.encode(state: state, keeping: unknownProperties),
+            bytes: try stateWithoutSecrets(),
             stateVersion: UInt64(Self.stateVersion),
             mailbox: MailboxCopy(epoch: .none, version: instance.readMailbox { $0.version }, since: .none))
         let aside = try await delegate?.setAside(edited: old, of: Child(id: id.child, kind: instance.kind.kind))
@@ -163,6 +175,7 @@ extension Entity {
         instance.info.inOpenCall { $0.hasRecorded = true }
         // The journal's changes do not lead to the new state, so the next snapshot must be a whole one.
         instance.info.systemState?.state.withLock { $0.writer.forgetJournal() }
+        defer { settle() }
         try await adopt(edited: edited)
         // Check the size now. The save would fail only after the call, too late to discard the state that was set
         // aside.

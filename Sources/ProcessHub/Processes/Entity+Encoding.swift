@@ -28,9 +28,6 @@ extension Handover {
         let last = lastEncoding
         let (bytes, kept) = try codec.encode(
             state: state, after: last?.kept, keepingFrom: isTested ? 1 : LastEncoding<State>.smallest)
-        if isTested, last != nil, try bytes != codec.encode(state: state, keeping: unknown) {
-            throw .unencodable("its encode(to:) depends on more than the value, so set reusesEncoding to false")
-        }
         if last != nil || kept != nil {
             let next = kept.map { LastEncoding(kept: $0, past: last?.kept.isOf(state) == true ? last?.past : nil) }
             cell.state.withLock { $0.lastEncoding = next }

@@ -122,7 +122,6 @@ extension Entity {
     func historyTail(committing call: EntityCell.OpenCall? = nil) -> HistoryTail? {
         guard let cell = id.info?.entity, let history = cell.history, let host = id.info?.environment?.history.load()
         else { return nil }
-        let isKept = host.isKept()
         // Record the entity's own stop together with the request. A later instance that finishes the stop would not
         // know who asked.
         let isStopAsked =
@@ -131,16 +130,16 @@ extension Entity {
         let stopper = isStopAsked ? history.stopper.withLock { $0 } ?? host.stopper(id.child) ?? CallOrigin() : nil
         // No call has changed this journaled entity, and encoding its whole state would cost far more than the
         // snapshot.
-        if isKept, call == nil, stopper == nil, cell.kind.systemState.isJournaled,
+        if call == nil, stopper == nil, cell.kind.systemState.isJournaled,
             history.writer.withLock({ $0?.hasCalls }) == false
         {
             return history.writer.withLock { $0?.tail }
         }
         let new = pastState
         let wall = actorSystem.calls.historyWall
-        // No history is being kept, or the state cannot be encoded. Record nothing, and drop the tail.
-        guard isKept, let new else {
-            history.writer.withLock { $0?.adopt(nil, taken: call == nil ? new : nil, stored: nil, exists: true) }
+        // The state cannot be encoded. Record nothing, and drop the tail.
+        guard let new else {
+            history.writer.withLock { $0?.adopt(nil, taken: nil, stored: nil, exists: true) }
             return nil
         }
         guard let call else {

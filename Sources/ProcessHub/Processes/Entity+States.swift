@@ -11,7 +11,7 @@ internal import Synchronization
 //
 // An entity is *blank* if it has its initial state and no timers (apart from its expiry), sends, events or keys, so
 // that nothing needs to be stored. It is *unchanged* if it has its initial state but is stored anyway, as for an
-// idempotency key. Queries leave out both.
+// idempotency key, or because its kind's initial states vary. Queries leave out both.
 
 struct NoMigration: Error {}
 
@@ -25,10 +25,18 @@ extension Entity {
     /// Takes the snapshot on the entity's actor.
     private func takeState(with codec: Codec) async throws -> HandedState {
         noticeChangeOutsideCalls()
+        // No turn follows the last snapshot, so the copies must learn that they lack a change.
+        if id.info?.entity?.needsSave.load(ordering: .relaxed) == true, let instance = id.info?.instance,
+            instance.isEnding
+        {
+            instance.copies?.altered()
+        }
         let mailbox = MailboxCopy(epoch: .none, version: 0, since: .none)
         let isBlank = isBlank(codec)
         let isUnchanged = isUnchanged(codec)
-        id.info?.systemState?.state.withLock { $0.writer.note(isUnchanged: isUnchanged) }
+        (isUnchanged ? ownSystemState : id.info?.systemState)?.state.withLock {
+            $0.writer.note(isUnchanged: isUnchanged)
+        }
         let taken =
             isBlank
             ? HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), mailbox: mailbox)
@@ -67,11 +75,11 @@ extension Entity {
         let isLeftOut = isUnchanged || stops
         let history = historyTail(committing: call)
         // If the writer can append to its journal, the whole state need not be encoded.
-        if let row = try writer.snapshot(with: mailbox, at: .zero) {
+        if let row = try writer.snapshot(with: mailbox, at: .zero, runTerms) {
             return completed(row, isLeftOut: isLeftOut, history)
         }
         let own = try await encodedState(with: codec)
-        let row = try writer.snapshot(of: own, with: mailbox, at: .zero, differences: differenceTerms(for: own.bytes))
+        let row = try writer.snapshot(of: own, with: mailbox, at: .zero, runTerms)
         return completed(row, isLeftOut: isLeftOut, history)
     }
 
@@ -113,13 +121,14 @@ extension Entity {
         guard let info = id.info, let cell = info.entity, cell.state.withLock({ $0.isUntouched && $0.mayBeBlank }),
             let fresh = freshState
         else { return false }
-        let hasSystemState = info.systemState?.state.withLock { $0.scheduler.isBlank } == false
+        let mustBeStored =
+            cell.kind.initialStates.vary || info.systemState?.state.withLock { $0.scheduler.isBlank } == false
         // A deep copy's sets may encode in another order, so compare a canonical encoding.
         let form = { (state: State) in cell.hasObjects ? codec.comparable(state) : try? codec.encode(state) }
-        let isBlank = !hasSystemState && form(state).map { $0 == form(fresh) } == true
+        let isBlank = !mustBeStored && form(state).map { $0 == form(fresh) } == true
         cell.state.withLock {
             $0.isUntouched = isBlank
-            if hasSystemState { $0.unchanged = fresh }
+            if mustBeStored { $0.unchanged = fresh }
         }
         return isBlank
     }
@@ -130,7 +139,7 @@ extension Entity {
             let first = kept as? State
         else { return false }
         let isUnchanged =
-            info.systemState?.state.withLock { $0.scheduler.state.hasTimersSendsOrEvents } == false
+            info.systemState?.state.withLock { $0.scheduler.state.hasTimersSendsOrEvents } != true
             && codec.comparable(state).map { $0 == codec.comparable(first) } == true
         if !isUnchanged { cell.state.withLock { $0.unchanged = nil } }
         return isUnchanged
@@ -140,31 +149,23 @@ extension Entity {
 // These functions are for entities only. They extend `Handover`, because the code that gives an actor its state knows
 // only that protocol.
 extension Handover {
-    /// Decodes a stored state for this entity, and keeps the properties that its type lacks. If decoding fails before
-    /// the node has loaded what it knows of earlier releases, it waits for that and tries again.
+    /// Decodes a stored state for this entity, and keeps the properties that its type lacks. If it has any, or decoding
+    /// fails, it waits until the node has loaded what it knows of earlier releases. The start's deadline ends that wait.
     nonisolated func readAsEntity(_ state: FramedStateContents.Encoded, with codec: Codec) async throws -> GrownValue<
         State
     > {
         let cell = id.info?.entity
         let releases = id.info?.environment?.releases
-        let wasLoaded = releases?.isLoaded.isOpen ?? true
-        let grown: GrownValue<State>
-        do {
-            grown = try Self.grow(state, to: freshState, after: releases, with: codec)
-        } catch  where !wasLoaded {
-            _ = await releases?.isLoaded.wait(atMost: Limits.historyWait)
-            grown = try Self.grow(state, to: freshState, after: releases, with: codec)
+        if let releases, !releases.isLoaded.isOpen,
+            (try? Self.grow(state, to: freshState, after: nil, with: codec))?.unknown.isEmpty != true
+        {
+            guard await releases.isLoaded.waitUnlessCancelled() else { throw CancellationError() }
         }
+        let grown = try Self.grow(state, to: freshState, after: releases, with: codec)
         let unknown = grown.unknown
         let isBlank = state.bytes == HandedState.blankBytes
         cell?.state.withLock {
             $0.unknown = unknown; $0.isUntouched = isBlank
-        }
-        if let name = unknown.example {
-            cell?.kind.warn(
-                .unknownProperty, actorSystem.calls.logger,
-                "a stored state has the property \(Escaped(name)), which this release lacks; it is kept",
-                fix: "unless a newer release needs it, drop or rename it in formerProperties")
         }
         return grown
     }
@@ -176,13 +177,18 @@ extension Handover {
     )
         throws -> GrownValue<State>
     {
-        try grow(state, to: fresh, with: codec) { releases?.wasDropped($0, before: $1, in: kind) ?? false }
+        try grow(state, to: fresh, with: codec) {
+            releases?.wasDropped($0, before: $1, in: kind) ?? false
+        } wasReplaced: {
+            releases?.wasReplaced($0, by: $1, in: kind) ?? false
+        }
     }
 
-    /// - Parameter wasDropped: see ``PropertyHistory/wasDropped(_:before:in:)``.
+    /// The closures answer as those functions of ``PropertyHistory`` do.
     static func grow(
         _ state: FramedStateContents.Encoded, to fresh: State?, with codec: Codec,
-        wasDropped: @escaping (String, String) -> Bool
+        wasDropped: @escaping (String, String) -> Bool,
+        wasReplaced: @escaping (String, String) -> Bool = { _, _ in false }
     ) throws -> GrownValue<State> {
         if let fresh, state.bytes == HandedState.blankBytes { return GrownValue(value: fresh) }
         let old = EncodedState(version: Int(clamping: state.version), bytes: state.bytes, codec: codec)
@@ -199,10 +205,13 @@ extension Handover {
         }
         let entity = self as? any Entity.Type
         var former = FormerProperties(entity?.formerProperties ?? [], wasDropped: wasDropped)
+        former.wasReplaced = wasReplaced
         // A nested unknown property must be located in the changed state after each call. The replay of a journal makes
-        // no calls, so a journaled entity keeps unknown properties only at the top level.
-        former.keeping =
-            entity?.keepsUnknownProperties == false ? .nothing : self is any Journaled.Type ? .topLevel : .all
+        // no calls, so a journaled entity keeps them only at the top level, of a state that is not optional.
+        if self is any Journaled.Type {
+            former.keeping = State.self is any ExpressibleByNilLiteral.Type ? .nothing : .topLevel
+        }
+        if entity?.keepsUnknownProperties == false { former.keeping = .nothing }
         do {
             return try codec.decode(state.bytes, growingTo: fresh, after: former)
         } catch {

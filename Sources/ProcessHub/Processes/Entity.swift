@@ -20,7 +20,10 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     /// The type of ``state``, which cannot be a class.
     associatedtype State
 
-    /// All that the entity keeps. Change it only in its calls: a change by ``HubProcess/run()`` is refused.
+    /// All that the entity keeps. Any other stored `var` must be ``Transient``.
+    ///
+    /// A change by a `Task` between calls is saved shortly after. An entity with a journal or a ``HubProcess/run()``
+    /// refuses it.
     var state: State { get set }
 
     /// How long it stays in memory without a call if the hub has a store; two minutes by default, and `nil` for ever.
@@ -71,11 +74,6 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     /// undone, because cancellation ends a loop over a stream without an error.
     static var finishesWhenCancelled: Bool { get }
 
-    /// Whether the parts of the state that have not changed keep their bytes from the last save; `true` by default.
-    /// Turn it off if an `encode(to:)` in the state depends on more than its value, such as the time. See
-    /// <doc:LargeState>.
-    static var reusesEncoding: Bool { get }
-
     /// Makes a fresh entity. Swift synthesizes it if all properties have initial values.
     init(actorSystem: HubActorSystem)
 }
@@ -99,8 +97,6 @@ extension Entity {
     public static var indexes: [FieldIndex] { [] }
     /// By default `false`.
     public static var finishesWhenCancelled: Bool { false }
-    /// By default `true`.
-    public static var reusesEncoding: Bool { true }
     /// By default, a call is answered when the store and the replicas have its changes.
     public static var replication: CopyPace { .synchronous }
 
@@ -136,6 +132,9 @@ extension Entity {
         try check(idle.map { $0 > .zero } ?? true, "idle must be positive")
         try check(expiry.map { $0 >= Limits.shortestExpiry } ?? true, "expiry must be at least a second")
         try check(history.map(HistoryLimits.time.contains) ?? true, "history must be from a minute to 100 years")
+        if let (name, fix) = unsavedProperty {
+            try check(false, "`\(name)` would be lost at each restart, since only `state` is saved: \(fix)")
+        }
         let properties = try PropertyPaths.read(State.self)
         for former in formerProperties {
             try check(
@@ -158,12 +157,15 @@ extension Entity {
                 kind: kind, name: MethodName(PresenceReport.name), identifier: "", isIdempotent: true,
                 fallback: $0.presenceExecutor)
         }
-        let hasObjects = !TypeLayout(State.self).objects.isEmpty
+        let (stateShape, schema) = ShapeReader.describe(State.self)
+        let shape = StateShape(of: kind, properties: properties, inner: schema.innerPaths(of: stateShape))
         return EntityPlan(
             idle: idle, expiry: expiry, history: history,
             secrets: SecretProperties(secretProperties, former: formerProperties),
-            hasObjects: hasObjects, reusesEncoding: reusesEncoding && !hasObjects && !(self is any Journaled.Type),
-            finishesWhenCancelled: finishesWhenCancelled, shape: StateShape(of: kind, properties: properties),
+            hasObjects: TypeLayout(State.self).hasObjects,
+            stateOffset: TypeLayout(self).offset(of: "state", as: State.self),
+            reusesEncoding: !(self is any Journaled.Type) && TypeLayout(State.self).hasSynthesizedCoding,
+            finishesWhenCancelled: finishesWhenCancelled, shape: shape,
             fields: fields.isEmpty ? nil : table.set, fieldTable: table, presence: presence,
             edits: [editPlan(StateEdit.previewMethod), editPlan(StateEdit.method), importPlan()],
             step: MethodPlan(kind: kind, name: TransactionStep.method, identifier: "", isIdempotent: false) {
@@ -171,6 +173,7 @@ extension Entity {
                 throw HubError(.unknownMethod, "\(kind) has no such method", outcome: .notExecuted)
             },
             made: { await own($0).whenLocal { $0.noteFresh() } },
+            noticeChange: { await own($0).whenLocal { $0.noticeChangeOutsideCalls() } },
             beginCall: { try await own($0).whenLocal { try $0.beginCall() } == true },
             concludeCall: { actor, hasFailed in
                 try await own(actor).whenLocal { try await $0.concludeCall(hasFailed: hasFailed) }
@@ -178,6 +181,23 @@ extension Entity {
             previewCall: { actor, key, reply in
                 try await own(actor).whenLocal { try await $0.previewCall(key: key, reply: reply) }
             })
+    }
+
+    /// A stored `var` that is neither `state` nor ``Transient``, and what to do about it. A computed `state` may be made
+    /// of any properties, so such a kind has none.
+    private static var unsavedProperty: (name: String, fix: String)? {
+        // A property with a wrapper is stored under its name with a leading underscore.
+        let (own, lazy) = (["state", "_state", "$__lazy_storage_$_state"], "$__lazy_storage_$_")
+        let stored = TypeLayout(self).storage
+        guard stored.contains(where: { own.contains($0.name) }),
+            let other = stored.first(where: {
+                $0.isVariable && !(own + ["id", "actorSystem", "$defaultActor"]).contains($0.name)
+                    && !($0.type is any Unsaved.Type)
+            })
+        else { return nil }
+        let name = String(other.name.trimmingPrefix(lazy).trimmingPrefix("_"))
+        let place = other.name.hasPrefix(lazy) ? " in place of `lazy var`" : ""
+        return (name, "move it into `state`, or write `@Transient var \(name)`\(place) if it may be lost")
     }
 
     /// Returns the typed field table from a plan, which must be the plan of this kind.

@@ -29,15 +29,19 @@ public protocol Handover: HubProcess {
 
     /// The version of ``State``, from 1, which is the default. Increase it when the format or its meaning changes.
     static var stateVersion: Int { get }
-    /// How soon changes are saved to the ``HubConfiguration/store``, if there is one; within a second by default.
-    /// For a ``Replicated`` kind, the default is its `replication`.
+    /// How soon changes are saved to the ``HubConfiguration/store``, if there is one; before each answer by
+    /// default. For a ``Replicated`` kind, the default is its `replication`.
     static var saving: CopyPace { get }
     /// The methods that change nothing, so that no state is taken after them. None by default.
     ///
     /// With `.synchronous` saving to a shared store, a replaced instance does not answer them.
     static var reads: Set<MethodName> { get }
+    /// Whether the next instance goes on from the last state when ``HubProcess/run()`` throws; `true` by default.
+    ///
+    /// With `false`, it starts from the last saved state, or else from its arguments, as after a crash.
+    static var keepsStateAfterFailure: Bool { get }
 
-    /// Returns the state. In a move, it is called on the old instance after its calls and ``HubProcess/run()`` end.
+    /// Returns the state. In a move or a restart, it is called after the calls and ``HubProcess/run()`` have ended.
     ///
     /// If it throws, the process stays where it is, and the move may be retried. For a ``Replicated`` process or a hub
     /// with a store, it is also called between calls while `run()` is executing. If the process runs its calls
@@ -47,7 +51,8 @@ public protocol Handover: HubProcess {
     /// Applies a received state to the new instance, before its first call. A replica of a ``Replicated`` process
     /// receives states repeatedly, each replacing the previous one.
     ///
-    /// If it throws, the new instance ends and the old one keeps running.
+    /// If it throws, the new instance ends. In a move, the old one keeps running. In a restart, the next one starts
+    /// from the last state that was saved before.
     func alterHandoverState(_ received: State) async throws
 
     /// Converts a state written with another ``stateVersion``. After a rollback, that may be a later one.
@@ -70,10 +75,12 @@ public protocol Handover: HubProcess {
 extension Handover {
     /// By default 1.
     public static var stateVersion: Int { 1 }
-    /// By default, a change is saved within about a second.
-    public static var saving: CopyPace { .every(.seconds(1)) }
+    /// By default, a call is answered when the store has its changes.
+    public static var saving: CopyPace { .unchosen }
     /// By default empty, so every method counts as changing the state.
     public static var reads: Set<MethodName> { [] }
+    /// By default, a failure of `run()` loses nothing.
+    public static var keepsStateAfterFailure: Bool { true }
     /// By default, it decodes an earlier version as the current `State`, and throws `HubError` for a later one.
     public static func migrate(_ old: EncodedState) throws -> State {
         guard old.version <= stateVersion else {
@@ -147,7 +154,7 @@ extension Handover {
         let entity = self as? any Entity.Type
         return HandoverPlan(
             version: stateVersion,
-            saving: CopyPlan(interval: saving.interval, isSynchronous: saving.isSynchronous, reads: reads),
+            saving: CopyPlan(saving, reads: reads), keepsStateAfterFailure: keepsStateAfterFailure,
             take: { process, codec in
                 guard let entity else { return try await takeState(of: process, with: codec) }
                 return try await entity.takeState(ofEntity: process, with: codec)
@@ -176,11 +183,9 @@ extension Handover {
         while true {
             // 1. Wait while an operation blocks snapshots. Then append to the last snapshot's journal, if possible.
             if let systemState = id.info?.systemState {
-                let (isHeld, appended) = try systemState.state.withLock { state in
-                    (
-                        state.blocks > 0,
-                        state.blocks > 0 ? nil : try state.writer.snapshot(with: mailbox, at: Clock.elapsed())
-                    )
+                let (isHeld, appended) = try takingSnapshot(from: systemState) { state, terms in
+                    state.blocks > 0
+                        ? (true, nil) : (false, try state.writer.snapshot(with: mailbox, at: Clock.elapsed(), terms))
                 }
                 if let appended { return appended }
                 if isHeld {
@@ -218,34 +223,47 @@ extension Handover {
     private func wholeSnapshot(with codec: Codec, _ mailbox: MailboxCopy) async throws -> HandedState? {
         let kept = id.info?.systemState?.state.withLock { $0.keptCalls } ?? 0
         let own = try await encodedState(with: codec)
-        let terms = differenceTerms(for: own.bytes)
         // The writer of differences is a part of the system state, so an entity without one gets it now.
-        let needsWriter = terms != nil && id.info?.instance?.isHandingOver == false
+        let needsWriter =
+            savesDifferences && runTerms?.allowDifferences(of: own.bytes) == true
+            && id.info?.instance?.isHandingOver == false
         guard let systemState = needsWriter ? ownSystemState : id.info?.systemState else {
             return HandedState(bytes: own.bytes, stateVersion: own.version, mailbox: mailbox)
         }
-        var hasBegunRun = false
-        defer {
-            // That sets the run's alarm. An older member that has joined meanwhile has not found the run without it.
-            if hasBegunRun { systemState.proceed() }
-            if hasBegunRun, differenceTerms(for: own.bytes) == nil {
-                systemState.change { $0.scheduler.endDifferences() }
-            }
-        }
-        return try systemState.state.withLock { state in
+        return try takingSnapshot(from: systemState) { state, terms in
             if state.blocks > 0 || state.keptCalls != kept { return nil }
-            let wasOpen = state.scheduler.differences.isOpen
-            defer { hasBegunRun = !wasOpen && state.scheduler.differences.isOpen }
-            return try state.writer.snapshot(of: own, with: mailbox, at: Clock.elapsed(), differences: terms)
+            return try state.writer.snapshot(of: own, with: mailbox, at: Clock.elapsed(), terms)
         }
     }
 
-    /// `nil` unless this process may save such a state as a difference.
-    nonisolated func differenceTerms(for state: [UInt8]) -> FramedStateWriter.DifferenceTerms? {
-        guard let info = id.info, info.environment?.savesDifferences.load(ordering: .relaxed) == true,
-            let entity = info.entity
-        else { return nil }
-        return .init(for: state, secrets: entity.secrets.paths, at: actorSystem.calls.wall)
+    /// Runs `body` under the cell's lock, and sets the alarm of a run that it has begun.
+    private func takingSnapshot<Value: Sendable>(
+        from systemState: SystemStateCell,
+        _ body: (inout SystemStateCell.State, FramedStateWriter.RunTerms?) throws -> Value
+    ) throws -> Value {
+        let (savedDifferences, terms) = (savesDifferences, runTerms)
+        let (value, hasBegunRun) = try systemState.state.withLock { state in
+            let due = state.scheduler.differences.due
+            let value = try body(&state, terms)
+            return (value, state.scheduler.differences.isOpen && state.scheduler.differences.due != due)
+        }
+        guard hasBegunRun else { return value }
+        systemState.proceed()
+        // An older member that has joined meanwhile has not found the run without its alarm.
+        if savedDifferences, !savesDifferences { systemState.change { $0.scheduler.endDifferences() } }
+        return value
+    }
+
+    private nonisolated var savesDifferences: Bool {
+        id.info?.entity != nil && id.info?.environment?.savesDifferences.load(ordering: .relaxed) == true
+    }
+
+    /// `nil` for the library's own processes, whose states only pass on those of others.
+    nonisolated var runTerms: FramedStateWriter.RunTerms? {
+        if id.child.isSystem { return nil }
+        return .init(
+            secrets: id.info?.entity?.secrets.paths ?? [], savesDifferences: savesDifferences,
+            at: actorSystem.calls.wall)
     }
 
     /// Decodes a state, and gives it to an actor. If the actor already has the beginning of the journal, only the rest
@@ -280,7 +298,7 @@ extension Handover {
         guard handed.isFramed || !handed.initialTimers.isEmpty || info.systemState != nil else { return }
         let system = process.actorSystem
         let systemState = system.calls.server.systemState(of: info, system.plan(of: Self.self))
-        systemState.adopt(handed, contents)
+        systemState.adopt(handed, contents, hasSecrets: info.entity?.secrets.paths.isEmpty == false)
         let changeVersion = (Self.self as? any Journaled.Type)?.changeVersion ?? 0
         // The stored form is outdated if the state or a change had another version, or properties were filled in.
         if contents.state.map({ $0.version != stateVersion }) == true || grown?.isFilled == true
@@ -295,8 +313,12 @@ extension Handover {
     >? {
         guard let state else { return nil }
         if id.info?.entity != nil { return try await readAsEntity(state, with: codec) }
-        return GrownValue(value: try Self.decode(state, with: codec))
+        return GrownValue(value: try Self.decode(state, isWhole: readsWhole, with: codec))
     }
+
+    /// Whether a state or a change that would lose a property is refused. Without a store, that would lose all of it. The
+    /// library's own processes must read what its later versions write.
+    nonisolated var readsWhole: Bool { (id.info?.environment?.store ?? .absent) != .absent && !Self.kind.isSystem }
 
     /// This type as a `Journaled` one. Throws if it does not conform.
     static var journaled: any Journaled.Type {
@@ -347,10 +369,10 @@ extension Handover {
         return grown.value
     }
 
-    static func decode(_ state: FramedStateContents.Encoded, with codec: Codec) throws -> State {
+    static func decode(_ state: FramedStateContents.Encoded, isWhole: Bool = false, with codec: Codec) throws -> State {
         let version = Int(clamping: state.version)
         return version == stateVersion
-            ? try codec.decode(State.self, from: state.bytes)
+            ? try codec.decode(State.self, from: state.bytes, isWhole: isWhole, version: "stateVersion")
             : try migrate(EncodedState(version: version, bytes: state.bytes, codec: codec))
     }
 }

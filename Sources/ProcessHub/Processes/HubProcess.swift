@@ -38,6 +38,8 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
     /// The initializer's timeout on a restart or move; 10 seconds by default. An explicit start can allow more time
     /// through its own deadline.
     static var startDeadline: Duration { get }
+    /// Changes how this kind is restarted after a failure. `restarts` arrives as ``HubConfiguration/restarts``.
+    static func configure(restarts: inout RestartSettings)
 
     /// The types that the kind needs in ``HubConfiguration/dependencies``. A hub that lacks one cannot be created.
     static var dependencies: [any Any.Type] { get }
@@ -50,7 +52,7 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
 
     /// Makes an instance. It may be slow or throw without blocking other processes.
     ///
-    /// Acquire external resources in ``run()``: in a move, the new instance is created before the old one ends.
+    /// Acquire external resources in ``run()``: in a handover, the new instance is created before the old one ends.
     init(_ arguments: Arguments, actorSystem: HubActorSystem) async throws
 
     /// The optional body, which starts after activation and interleaves with calls. It is cancelled and awaited before
@@ -60,7 +62,8 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
     /// process's `shutdown` time (5 seconds by default). The hub waits as long again for this method.
     func terminate(_ reason: TerminationReason) async
     /// Notifies the instance that it is active or on standby. Called before its first call and on every role change, if
-    /// the hub runs processes on several nodes (``HubConfiguration/redundancy``).
+    /// the hub runs processes on several nodes (``HubConfiguration/redundancy``). An active instance is passive while
+    /// its node has no quorum.
     func roleChanged(to role: Role) async
 }
 
@@ -75,9 +78,11 @@ extension HubProcess {
     public static var turns: Turns { .one }
     /// By default 10 seconds.
     public static var startDeadline: Duration { StartOptions.defaultDeadline }
+    /// By default, it keeps the hub's settings.
+    public static func configure(restarts: inout RestartSettings) {}
     /// By default empty, so creating the hub checks no dependency for this kind.
     public static var dependencies: [any Any.Type] { [] }
-    /// By default, answers are kept for a day, and for at most 1,000 keys.
+    /// By default, keys are kept for a day, and the last 1,000 with their answers.
     public static var keyRetention: KeyRetention { KeyRetention() }
     /// By default empty.
     public static var ignoredWarnings: Set<KindWarning> { [] }

@@ -18,7 +18,8 @@ internal import HubCore
 ///   - isolation: the caller's actor, on which the closure runs.
 ///   - body: makes the calls.
 /// - Throws: the closure's error, or ``HubError/Code/invalidName`` for an invalid key. A call throws
-///   ``HubError/Code/keyReused`` if the process has seen the key with another method or other arguments.
+///   ``HubError/Code/keyReused`` if the process has seen the key with another method or other arguments, and
+///   ``HubError/Code/overloaded`` if it remembers 100,000 keys without a `born` time.
 public func withIdempotencyKey<T>(
     _ key: String, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
 ) async throws -> T {
@@ -26,7 +27,7 @@ public func withIdempotencyKey<T>(
 }
 
 /// Like ``withIdempotencyKey(_:isolation:_:)``, but refuses a retry that is so late that the process may have forgotten
-/// its key.
+/// its key. A process takes any number of such keys.
 ///
 /// - Parameters:
 ///   - key: from 1 to 255 bytes, without control characters.
@@ -48,9 +49,7 @@ package func withIdempotencyKey<T>(
     _ key: String, born: Date, request: Data?, isolation: isolated (any Actor)? = #isolation,
     _ body: () async throws -> T
 ) async throws -> T {
-    // Clamp a date that does not fit into nanoseconds since 1970.
-    let time = WallTime(exactly: (born.timeIntervalSince1970 * 1e9).rounded()) ?? (born < Date() ? 1 : .max)
-    var terms = KeyTerms(born: max(1, time))
+    var terms = KeyTerms(born: born.asBirth)
     terms.request = request?.withUnsafeBytes { XXHash64.hash($0) | 1 } ?? 0
     return try await withIdempotencyKey(key, terms, isolation: isolation, body)
 }
@@ -67,10 +66,12 @@ public func withIdempotencyKey<T>(
 ///
 /// - Parameter owner: a client whose keys no other client shares.
 package func withIdempotencyKey<T>(
-    _ key: String, owner: String?, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
+    _ key: String, owner: String?, born: Date?, isolation: isolated (any Actor)? = #isolation,
+    _ body: () async throws -> T
 ) async throws -> T {
     try await withIdempotencyKey(
-        key, KeyTerms(owner: owner.map { XXHash64.hash($0) | 1 } ?? 0), isolation: isolation, body)
+        key, KeyTerms(owner: owner.map { XXHash64.hash($0) | 1 } ?? 0, born: born?.asBirth ?? 0), isolation: isolation,
+        body)
 }
 
 /// Like the public form, but a call that throws does not use the key up.
@@ -89,6 +90,13 @@ private func withIdempotencyKey<T>(
     var frame = CallFrame.current
     frame.purpose = CallPurpose(.key(key, terms))
     return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
+}
+
+extension Date {
+    /// Nanoseconds since 1970, clamped to what a key's time of birth can be.
+    fileprivate var asBirth: WallTime {
+        max(1, WallTime(exactly: (timeIntervalSince1970 * 1e9).rounded()) ?? (self < Date() ? 1 : .max))
+    }
 }
 
 private struct IdempotencyKey: TextName {

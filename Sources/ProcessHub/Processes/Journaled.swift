@@ -58,7 +58,8 @@ extension Journaled {
 
     /// Applies a change and adds it to the journal.
     ///
-    /// - Throws: ``HubError`` if the change cannot be encoded, or is recorded in `terminate`. It was not applied then.
+    /// - Throws: ``HubError`` if the change cannot be encoded, is recorded in `terminate`, or follows a direct change of an
+    ///   entity's `state`. It was not applied then.
     public func record(_ change: Change) throws(HubError) {
         let bytes: [UInt8]
         do {
@@ -67,22 +68,30 @@ extension Journaled {
             throw HubError(.unencodableArguments, "\(id): a change: \(error)", outcome: .notExecuted, cause: error)
         }
         // An entity may record only in a call, which is then marked as having recorded, or in its initializer.
-        if let info = id.info, info.entity != nil, info.inOpenCall({ $0.hasRecorded = true }) == nil,
-            Placement.current?.initializing !== info
-        {
+        if let call = id.info?.inOpenCall(\.self) {
+            if let error = (self as? any Entity)?.unrecordedChangeOnActor(by: call) { throw error }
+            id.info?.inOpenCall { $0.hasRecorded = true }
+        } else if let info = id.info, info.entity != nil, Placement.current?.initializing !== info {
             throw HubError(.invalidConfiguration, "\(id): an entity changes only in its calls", outcome: .notExecuted)
         }
         let recorded = SystemStateChange.change(version: UInt64(Self.changeVersion), bytes)
         try changeScheduler(onlyAppends: true) { scheduler throws(HubError) in scheduler.record(recorded) }
         // A snapshot is taken on the actor, and so cannot come between recording the change and applying it.
-        apply(change)
+        apply(all: CollectionOfOne(change))
     }
 
-    static func decode(changes: [FramedStateContents.Encoded], with codec: Codec) throws -> [Change] {
+    /// Applies changes. An entity gives up its settled state meanwhile, which would make `apply` copy each collection.
+    private func apply(all changes: some Sequence<Change>) {
+        let wasSettled = id.info?.entity?.state.withLock { $0.settled.take() != nil } == true
+        for change in changes { apply(change) }
+        if wasSettled { (self as? any Entity)?.settleOnActor() }
+    }
+
+    static func decode(changes: [FramedStateContents.Encoded], isWhole: Bool, with codec: Codec) throws -> [Change] {
         do {
             return try changes.map { version, bytes in
                 version == changeVersion
-                    ? try codec.decode(Change.self, from: bytes)
+                    ? try codec.decode(Change.self, from: bytes, isWhole: isWhole, version: "changeVersion")
                     : try migrate(change: EncodedState(version: Int(clamping: version), bytes: bytes, codec: codec))
             }
         } catch {
@@ -92,17 +101,19 @@ extension Journaled {
     }
 
     nonisolated func replay(_ changes: [FramedStateContents.Encoded], with codec: Codec) async throws {
-        try await whenLocal { try $0.replayOnActor(changes, with: codec) }
+        try await whenLocal { try $0.replayOnActor(changes, isWhole: readsWhole, with: codec) }
     }
 
     /// Decodes and applies a journal's changes. The caller must already run on the actor.
-    nonisolated func replayOnActor(_ changes: [FramedStateContents.Encoded], with codec: Codec) throws {
+    nonisolated func replayOnActor(_ changes: [FramedStateContents.Encoded], isWhole: Bool = false, with codec: Codec)
+        throws
+    {
         let decoded: [Change]
-        do { decoded = try Self.decode(changes: changes, with: codec) } catch {
+        do { decoded = try Self.decode(changes: changes, isWhole: isWhole, with: codec) } catch {
             throw UnreadableState(of: Self.kind, error)
         }
         assumeIsolated { process in
-            Replay.$isUnderWay.withValue(true) { for change in decoded { process.apply(change) } }
+            Replay.$isUnderWay.withValue(true) { process.apply(all: decoded) }
         }
     }
 }

@@ -37,8 +37,8 @@ extension Publishing {
     /// Adds an event to the process's log. It never waits for readers.
     ///
     /// If the process saves synchronously, readers get the event once the store and the replicas have it, and otherwise
-    /// at once. An event that cannot be encoded or exceeds 512 KiB is logged as an error, and readers get an error in
-    /// its place.
+    /// at once. If an event cannot be encoded or exceeds 512 KiB, an entity's call fails and is undone. In any other
+    /// process, the node logs an error, and readers get an error in the event's place.
     public func publish(_ event: Event) {
         let calls = actorSystem.calls
         var bytes: [UInt8] = []
@@ -50,6 +50,10 @@ extension Publishing {
             }
             bytes = encoded
         } catch {
+            let why =
+                "\(id) cannot publish an event, so its call is undone: \((error as? HubError)?.message ?? "\(error)")"
+            let failure = HubError((error as? HubError)?.code ?? .unsavableState, why, outcome: .notExecuted)
+            if id.info?.inOpenCall({ $0.draft.failure = failure }) != nil { return }
             logUnpublished(error)
         }
         do {

@@ -7,21 +7,26 @@ public import HubCore
 ///
 /// ``HubConfiguration/redundancy`` sets the number of nodes.
 public protocol Replicated: Handover {
-    /// How soon changes reach the replicas; within 100 ms by default.
+    /// How soon changes reach the replicas; before each answer by default.
     static var replication: CopyPace { get }
     /// The read-only methods, which a replica may answer through ``read(_:)``. None by default.
     static var reads: Set<MethodName> { get }
 }
 
 extension Replicated {
-    /// By default, a change reaches the replicas within about 100 ms.
-    public static var replication: CopyPace { .every(.milliseconds(100)) }
+    /// By default, a call is answered when the replicas have its changes.
+    public static var replication: CopyPace { .unchosen }
     /// By default empty, so a replica answers no calls.
     public static var reads: Set<MethodName> { [] }
     /// By default, changes reach the store at the same pace as the replicas.
     public static var saving: CopyPace { replication }
 
-    static var copyPlan: CopyPlan {
-        CopyPlan(interval: replication.interval, isSynchronous: replication.isSynchronous, reads: reads)
+    static var copyPlan: CopyPlan { CopyPlan(replication, reads: reads) }
+}
+
+extension CopyPlan {
+    init(_ pace: CopyPace, reads: Set<MethodName>) {
+        self.init(interval: pace.interval, isSynchronous: pace.isSynchronous, reads: reads)
+        isDefault = pace.isDefault
     }
 }

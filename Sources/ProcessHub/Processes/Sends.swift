@@ -36,7 +36,7 @@ extension HubProcess {
     ///
     /// - Parameters:
     ///   - receiver: the process to call.
-    ///   - deadline: how long one attempt may take before it is cancelled and repeated; at most an hour.
+    ///   - deadline: how long one attempt may take before it is cancelled; at most an hour.
     ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
     /// - Throws: ``HubError`` as ``send(to:_:)`` does, or if the deadline is out of range.
     public func send<Other: HubProcess, T>(

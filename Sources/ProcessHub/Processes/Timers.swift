@@ -155,7 +155,8 @@ extension HubProcess {
         } catch is CastSent {}
         guard case (let kept?, let kind?, _) = purpose.result.withLock(\.self) else {
             throw HubError(
-                .invalidConfiguration, "the closure made no call to the process it was given", outcome: .notExecuted)
+                .invalidConfiguration, "the closure made no call to the process it was given, or more than one",
+                outcome: .notExecuted)
         }
         return (kept, kind)
     }

@@ -5,26 +5,37 @@ public import HubCore
 // Queries that return some fields of each match. `FieldSelection` decides whether the index has their values.
 
 extension Query {
-    /// A page of the matching entities, each as a tuple of its key and the values of these fields.
+    /// All matching entities, each as a tuple of its key and the values of these fields. A limit makes it the first page.
     ///
-    /// The values are those that ``states(after:)`` would show, but PostgreSQL takes them from its index. It still
+    /// The values are those that ``states()`` would show, but PostgreSQL takes them from its index. It still
     /// reads an entity's state for a collection, a NaN, or a string of 256 bytes or more. In a hub with transactions,
     /// it then reads all states of the page.
+    ///
+    /// - Parameter paths: key paths that are among the kind's ``Entity/fields``.
+    public func fields<each Value: Encodable & Sendable>(_ paths: repeat KeyPath<E.State, each Value>)
+        async throws(HubError) -> QueryPage<(String, repeat each Value)>
+    {
+        try await page(Self.rows(of: repeat each paths), run(limit: limit, bound: bound, wantsStates: true))
+    }
+
+    /// A page of ``fields(_:)``. It has up to 100 entities, unless the query has a limit.
     ///
     /// - Parameters:
     ///   - paths: key paths that are among the kind's ``Entity/fields``.
     ///   - cursor: ``QueryPage/next`` of the previous page; `nil` for the first page.
     public func fields<each Value: Encodable & Sendable>(
-        _ paths: repeat KeyPath<E.State, each Value>, after cursor: QueryCursor? = nil
+        _ paths: repeat KeyPath<E.State, each Value>, after cursor: QueryCursor?
     ) async throws(HubError) -> QueryPage<(String, repeat each Value)> {
-        let rows = Self.rows(of: repeat each paths)
-        var run = try run(limit: limit, after: cursor, wantsStates: true)
+        try await page(Self.rows(of: repeat each paths), run(limit: limit, after: cursor, wantsStates: true))
+    }
+
+    private func page<Row>(_ rows: SelectedRows<E, Row>, _ run: QueryRun<E>) async throws(HubError) -> QueryPage<Row> {
+        var run = run
         try run.select(rows.columns)
         return rows.page(of: try await run.result(within: deadline))
     }
 
-    /// The first page of ``fields(_:after:)``, now and whenever it changes. Changes to the rest of a state give no
-    /// result.
+    /// The result of ``fields(_:)``, now and whenever it changes. Changes to the rest of a state give no result.
     public func liveFields<each Value: Encodable & Sendable>(_ paths: repeat KeyPath<E.State, each Value>)
         -> LiveQuery<QueryPage<(String, repeat each Value)>>
     {
@@ -33,7 +44,7 @@ extension Query {
 
     private func live<Row>(_ rows: SelectedRows<E, Row>) -> LiveQuery<QueryPage<Row>> {
         let codec = runtime.calls.stateCodec
-        return live("fields", limit: limit, wantsStates: true, selecting: rows.columns) { run throws(HubError) in
+        return live("fields", wantsStates: true, selecting: rows.columns) { run throws(HubError) in
             let result = try await run.result(within: deadline)
             let values = result.selected.joined().map { value in
                 codec.comparable(value).map { XXHash64.hash($0) } ?? .random(in: 0 ... .max)

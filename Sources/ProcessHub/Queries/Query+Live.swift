@@ -7,9 +7,11 @@ internal import Synchronization
 // carries a digest, so that followers get only results that differ.
 
 extension Query {
-    /// The first page of ``states(after:)``, now and whenever it changes. See <doc:LiveLists>.
+    /// The result of ``states()``, now and whenever it changes. See <doc:LiveLists>.
+    ///
+    /// Without a limit, a live list fails with `tooLarge` beyond 1 000 matches or 16 MiB.
     public func liveStates() -> LiveQuery<QueryPage<FoundEntity<E.State>>> {
-        live("states", limit: limit, wantsStates: true) { [codec = runtime.calls.stateCodec] run throws(HubError) in
+        live("states", wantsStates: true) { [codec = runtime.calls.stateCodec] run throws(HubError) in
             let result = try await run.result(within: deadline)
             let page = result.states
             let digest = codec.comparable(page).map { XXHash64.hash($0) } ?? .random(in: 0 ... .max)
@@ -17,9 +19,9 @@ extension Query {
         }
     }
 
-    /// The first page of ``keys(after:)``, now and whenever it changes.
+    /// The result of ``keys()``, now and whenever it changes.
     public func liveKeys() -> LiveQuery<QueryPage<String>> {
-        live("keys", limit: limit) { run throws(HubError) in
+        live("keys") { run throws(HubError) in
             let result = try await run.result(within: deadline)
             let texts = result.keys.items + [result.next ?? "", "\(result.unreadable)"]
             let digest = XXHash64.hash(texts.joined(separator: "\n"))
@@ -49,13 +51,17 @@ extension Query {
 
     /// Builds a live query that calls `perform` for each run. Queries with equal terms get the same name, and so share
     /// a list.
+    ///
+    /// - Parameter limit: replaces the query's own.
     func live<Value>(
-        _ what: String, limit: Int, wantsStates: Bool = false, isSorted: Bool = true,
+        _ what: String, limit: Int? = nil, wantsStates: Bool = false, isSorted: Bool = true,
         selecting columns: [QueryColumn<E.State>]? = nil,
         _ perform: @escaping @Sendable (QueryRun<E>) async throws(HubError) -> ListSource.Result
     ) -> LiveQuery<Value> {
         let source = Result { () throws(HubError) in
-            var run = try (isSorted ? self : unsorted).run(limit: limit, wantsStates: wantsStates)
+            let bound = limit ?? chosenLimit == nil ? Limits.wholeList : nil
+            var run = try (isSorted ? self : unsorted).run(
+                limit: limit ?? self.limit, bound: bound, wantsStates: wantsStates)
             run.isLive = true
             var name = "\(E.kind) \(what) \(run.terms.description) \(allowsGaps) \(deadline)"
             if let columns { name += " \(try run.select(columns))" }

@@ -9,7 +9,7 @@ internal import HubCore
 /// | Code | If |
 /// |---|---|
 /// | `invalidConfiguration` | A key path is no field, the field does not suit its use, a list of values is too long, or the limit or cursor is wrong |
-/// | `tooLarge` | It would read more than 10 000 states, because no index can decide it. Or a sum overflows, or a count has over 1 000 groups |
+/// | `tooLarge` | It has no limit, and more than 10 000 matches or 64 MiB of them. Or it would read more than 10 000 states, because no index can decide it. Or a sum overflows, or a count has over 1 000 groups |
 /// | `overloaded` | More than 10 000 entities lack one of its fields. Try again when the hub has filled it in |
 /// | `undecodableResult` | A state cannot be read. See ``allowingGaps()`` |
 /// | `notStored`, `deadlineExceeded` | The store or a member does not answer |
@@ -31,6 +31,7 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     }
 
     var limit: Int { chosenLimit ?? Limits.queryPage.standard }
+    var bound: (count: Int, bytes: Int)? { chosenLimit == nil ? Limits.wholeQuery : nil }
     var unsorted: Query { with { $0.sort = nil } }
 
     /// Adds a condition. All must hold, in any order.
@@ -67,9 +68,9 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
         with { $0.sort = (field, order) }
     }
 
-    /// Sets the size of a page, from 1 to 1 000. It is 100 by default.
+    /// Sets the size of a page, from 1 to 1 000. Without it, a query returns all matches or fails.
     ///
-    /// An erasure and a backfill change all matches, so they refuse a query with more matches than this.
+    /// An export, an erasure and a backfill take all matches, so they refuse a query with more matches than this.
     public func limit(_ count: Int) -> Query { with { $0.chosenLimit = count } }
 
     /// Leaves out the entities whose states cannot be read, instead of failing.
@@ -80,17 +81,27 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
     /// Sets how long it may take, which is 15 seconds by default.
     public func deadline(_ time: Duration) -> Query { with { $0.deadline = time } }
 
-    /// A page of the matching keys.
+    /// The keys of all matches, or the first page of them if the query has a limit.
+    public func keys() async throws(HubError) -> QueryPage<String> {
+        try await run(limit: limit, bound: bound).result(within: deadline).keys
+    }
+
+    /// A page of the matching keys. It has up to 100, unless the query has a limit.
     ///
     /// - Parameter cursor: ``QueryPage/next`` of the previous page; `nil` for the first page.
-    public func keys(after cursor: QueryCursor? = nil) async throws(HubError) -> QueryPage<String> {
+    public func keys(after cursor: QueryCursor?) async throws(HubError) -> QueryPage<String> {
         try await run(limit: limit, after: cursor).result(within: deadline).keys
     }
 
-    /// A page of the matching entities with their states.
+    /// All matching entities with their states, or the first page of them if the query has a limit.
+    public func states() async throws(HubError) -> QueryPage<FoundEntity<E.State>> {
+        try await run(limit: limit, bound: bound, wantsStates: true).result(within: deadline).states
+    }
+
+    /// A page of the matching entities with their states. It has up to 100, unless the query has a limit.
     ///
     /// - Parameter cursor: ``QueryPage/next`` of the previous page; `nil` for the first page.
-    public func states(after cursor: QueryCursor? = nil) async throws(HubError) -> QueryPage<FoundEntity<E.State>> {
+    public func states(after cursor: QueryCursor?) async throws(HubError) -> QueryPage<FoundEntity<E.State>> {
         try await run(limit: limit, after: cursor, wantsStates: true).result(within: deadline).states
     }
 
@@ -101,7 +112,8 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
 
     /// Prepares one execution, with the key paths resolved to fields. A `limit` of `nil` asks for a count.
     func run(
-        limit: Int?, after cursor: QueryCursor? = nil, wantsStates: Bool = false,
+        limit: Int?, bound: (count: Int, bytes: Int)? = nil, after cursor: QueryCursor? = nil,
+        wantsStates: Bool = false,
         summing summed: PartialKeyPath<E.State>? = nil, by grouped: PartialKeyPath<E.State>? = nil
     ) throws(HubError) -> QueryRun<E> {
         let reader = try EntityReader(E.self, in: runtime)
@@ -109,7 +121,7 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
         var terms = QueryTerms()
         for one in conditions { terms.conditions.append(one.resolved(try field(one.path))) }
         if let sort { terms.sort = try field(sort.path); terms.isDescending = sort.order.isDescending }
-        terms.limit = limit
+        (terms.limit, terms.bound) = (limit, bound)
         terms.cursor = cursor?.rawValue
         if let summed { terms.summed = try field(summed) }
         if let grouped { terms.grouped = try field(grouped) }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One page of a query's results.
+/// A query's results, or one page of them.
 public struct QueryPage<Item: Sendable>: Sendable {
     /// The results in order. A page that is not the last may have fewer than the limit.
     public var items: [Item]

@@ -64,6 +64,8 @@ struct QueryRun<E: Entity>: Sendable {
     private var needsLargeStates = false
     /// Set when the gaps are too many to read, and are left out of the result.
     private var skipsGaps = false
+    /// The size of the matches so far, if the query has a bound.
+    private var bytes = 0
 
     var subject: ListSubject { machine.subject }
     var terms: QueryTerms { machine.terms }
@@ -95,9 +97,8 @@ struct QueryRun<E: Entity>: Sendable {
         try runtime.calls.refuseBeforeStart("a query of \(kind)")
         let outcome = Promise<Swift.Result<Result, HubError>>()
         let task = Task.detached {
-            var run = self
             do {
-                outcome.fulfill(.success(try await run.perform()))
+                outcome.fulfill(.success(try await performWhole()))
             } catch {
                 let error = error as? HubError ?? failure(.notStored, "the store cannot be read: \(error)")
                 outcome.fulfill(.failure(HubError(error.code, error.message, outcome: .notExecuted)))
@@ -122,6 +123,39 @@ struct QueryRun<E: Entity>: Sendable {
         HubError(code, "a query of \(kind): \(why)", outcome: .notExecuted)
     }
 
+    /// Runs the query. One with a bound is repeated with larger limits until a single page has all matches. Pages that
+    /// are put together could lack an entity that changes meanwhile, and an index is quicker with a small limit.
+    private func performWhole() async throws -> Result {
+        if let why = await runtime.environment.releases.checkedRefusal(of: E.kind) {
+            throw failure(.invalidConfiguration, why)
+        }
+        var terms = terms
+        if let bound = terms.bound, runtime.fieldIndex == nil { terms.limit = bound.count }
+        while true {
+            var run = self
+            if terms.bound != nil { run.machine = try QueryMachine(terms, of: machine.fields) }
+            let result = try await run.perform()
+            guard result.next != nil, let bound = terms.bound, let limit = terms.limit else { return result }
+            guard limit < bound.count else { throw needsLimit("more than \(bound.count) entities match") }
+            terms.limit = min(limit * 10, bound.count)
+        }
+    }
+
+    private func needsLimit(_ why: String) -> HubError {
+        failure(.tooLarge, why + ": add a condition, or ask for pages with `limit`")
+    }
+
+    /// Counts what a match adds to the result, and throws if that passes the query's bound.
+    private mutating func keep(_ contents: Contents, from records: [StoredState]) throws(HubError) -> FoundState {
+        let values = columns?.map { $0.read(contents.state) }
+        if let bound = terms.bound {
+            let sizes = values?.map { (try? runtime.calls.stateCodec.encode($0).count) ?? 0 }
+            bytes += sizes?.reduce(0, +) ?? records.map(\.value.count).max() ?? 0
+            guard bytes <= bound.bytes else { throw needsLimit("the matches have more than \(bound.bytes >> 20) MiB") }
+        }
+        return values.map(FoundState.selected) ?? .state(contents)
+    }
+
     private mutating func perform() async throws -> Result {
         try await runtime.whenInformed()
         if runtime.storage == nil {
@@ -135,25 +169,46 @@ struct QueryRun<E: Entity>: Sendable {
         result.sum = machine.sum
         result.groups = try machine.groups()
         if isLive { result.entities?.formUnion(machine.entities) }
-        let ids = page.matches.map { QueryMachine<FoundState>.child(at: $0.place) }
-        let unread = zip(ids, page.matches).filter { if case .stored([]) = $1.payload { wantsStates } else { false } }
+        // Too many matches for a query with a bound, so their states are of no use.
+        if page.next != nil, terms.bound != nil { return result }
+        let step = terms.bound == nil ? Limits.queryPage.most : Limits.wholeQueryBatch
+        var places: [[UInt8]] = []
+        for first in stride(from: 0, to: page.matches.count, by: step) {
+            places += try await addItems(page.matches[first...].prefix(step))
+        }
+        // A state that was read after the search may have changed its place.
+        if !places.elementsEqual(page.matches.lazy.map(\.place)) {
+            result.items = machine.sorted(result.items, at: places)
+            result.selected = machine.sorted(result.selected, at: places)
+        }
+        return result
+    }
+
+    /// - Returns: the places of the items that were added.
+    private mutating func addItems(_ matches: ArraySlice<QueryMachine<FoundState>.Match>) async throws -> [[UInt8]] {
+        let ids = matches.map { QueryMachine<FoundState>.child(at: $0.place) }
+        let unread = zip(ids, matches).filter { if case .stored([]) = $1.payload { wantsStates } else { false } }
         // Read the states that the caller wants and the search did not return.
         let records = unread.isEmpty ? [] : try await runtime.ownStorage.storedStates(of: unread.map(\.0))
         let late = Dictionary(grouping: records, by: \.child)
-        for (id, match) in zip(ids, page.matches) {
-            var contents: Contents?
-            if case .state(let known) = match.payload { contents = known }
-            if wantsStates, case .stored(let value) = match.payload {
+        var places: [[UInt8]] = []
+        for (id, match) in zip(ids, matches) {
+            var (place, found) = match
+            if wantsStates, case .stored(let value) = found {
                 let own = value.isEmpty ? late[id] ?? [] : [StoredState(child: id, version: [], value: value)]
-                contents = try await self.contents(of: id, in: own)
                 // It may have changed since the search.
-                guard let contents, machine.accepts(contents.values) else { continue }
+                guard let contents = try await contents(of: id, in: own), machine.accepts(contents.values) else {
+                    continue
+                }
+                found = try keep(contents, from: own)
+                if value.isEmpty { place = machine.place(of: id, contents.values) }
             }
+            let contents: Contents? = if case .state(let known) = found { known } else { nil }
             result.items.append((id.entityName?.key ?? "", contents))
-            if case .selected(let values) = match.payload { result.selected.append(values) }
-            if let columns, let contents { result.selected.append(columns.map { $0.read(contents.state) }) }
+            if case .selected(let values) = found { result.selected.append(values) }
+            places.append(place)
         }
-        return result
+        return places
     }
 
     /// Decodes an entity's state. An unreadable one throws, or is counted and skipped if the query allows that.
@@ -180,7 +235,8 @@ struct QueryRun<E: Entity>: Sendable {
     private mutating func read(_ id: ChildID, in records: [StoredState]) async throws -> Bool {
         try Task.checkCancellation()
         guard let contents = try await contents(of: id, in: records) else { return false }
-        machine.read(id, contents.values, wantsStates ? .state(contents) : .stored([]))
+        let found = wantsStates && machine.accepts(contents.values) ? try keep(contents, from: records) : .stored([])
+        machine.read(id, contents.values, found)
         return true
     }
 }

@@ -18,7 +18,7 @@ struct ReleaseReader {
 
     init(_ hub: HubRuntime) { self.hub = hub }
 
-    private var calls: CallDriver { hub.calls }
+    var calls: CallDriver { hub.calls }
 
     mutating func check(_ entry: StoredProcesses.Entry) async {
         let child = entry.child
@@ -50,7 +50,7 @@ struct ReleaseReader {
     private static func lacks(_ kind: ProcessKind) -> String { "this release lacks the kind: \(kind.fixForOrphans)" }
 
     /// Runs the process's initializer, to get an actor that the hub does not know and that receives no calls.
-    private func make(_ child: Child, _ plan: KindPlan) async throws -> (
+    func make(_ child: Child, _ plan: KindPlan) async throws -> (
         actor: any DistributedActor, info: InstanceInfo
     ) {
         guard let type = plan.type as? any HubProcess.Type else {
@@ -99,10 +99,12 @@ extension ReleaseReader {
     {
         let codec = calls.stateCodec
         let releases = hub.environment.releases
-        func readJournal<J: Journaled>(_: J.Type) throws { _ = try J.decode(changes: contents.changes, with: codec) }
+        func readJournal<J: Journaled>(_: J.Type) throws {
+            _ = try J.decode(changes: contents.changes, isWhole: true, with: codec)
+        }
         if !contents.changes.isEmpty { try readJournal(P.journaled) }
         guard let state = contents.state else { return }
-        guard plan.entity != nil else { return _ = try P.decode(state, with: codec) }
+        guard plan.entity != nil else { return _ = try P.decode(state, isWhole: true, with: codec) }
         if state.bytes == HandedState.blankBytes { return }
         do {
             // `grow` decodes an entity's state, and fills in the properties that it lacks from a fresh state.

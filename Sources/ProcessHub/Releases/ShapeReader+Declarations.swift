@@ -9,8 +9,10 @@ internal import HubCore
 // suffix.
 extension ShapeReader {
     /// Declares a process kind: its stored types, its settings, and the signatures of its methods.
-    mutating func declaration(of plan: KindPlan, movesForMethods: Bool = true) -> SchemaDeclaration {
-        var entries = (plan.type as? any HubProcess.Type).map { self.entries(ofProcess: $0) } ?? []
+    mutating func declaration(of plan: KindPlan, movesForMethods: Bool = true, initial: [SchemaEntry] = [])
+        -> SchemaDeclaration
+    {
+        var entries = initial + ((plan.type as? any HubProcess.Type).map { self.entries(ofProcess: $0) } ?? [])
         if plan.entity != nil, !movesForMethods { entries.append(SchemaEntry(.movesForMethods, value: "false")) }
         for (name, method) in plan.methods.sorted(by: { $0.key < $1.key }) {
             let parameters = method.signature?.parameters.map { shape(of: $0) } ?? []

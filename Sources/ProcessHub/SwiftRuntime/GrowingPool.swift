@@ -25,17 +25,16 @@ enum GrowingPool {
 
     /// Replaces the pool for the rest of the program's life.
     ///
+    /// - Parameter cores: the pool begins with a thread for each, or part of one.
     /// - Returns: `false` if the runtime does not allow it.
-    @discardableResult
-    static func takeOver() -> Bool { isInstalled }
-
-    private static let isInstalled: Bool = {
-        guard hub_jobs_divert({ GrowingPool.enqueue(UInt(bitPattern: $0)) }) else { return false }
-        hasTakenOver.store(true, ordering: .relaxed)
-        for _ in 0..<ProcessInfo.processInfo.activeProcessorCount { addThread() }
+    static func takeOver(cores: @autoclosure () -> Double) -> Bool {
+        guard isInstalled, !hasTakenOver.exchange(true, ordering: .relaxed) else { return isInstalled }
+        for _ in 0..<Int(cores().rounded(.up)) { addThread() }
         Thread.detachNewThread(grow)
         return true
-    }()
+    }
+
+    private static let isInstalled = hub_jobs_divert { GrowingPool.enqueue(UInt(bitPattern: $0)) }
 
     private static func enqueue(_ job: UInt) {
         state.withLock { $0.jobs.append(job) }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Distributed
+internal import Foundation
 
 @_silgen_name("swift_reflectionMirror_recursiveCount")
 private func fieldCount(of type: any Any.Type) -> Int
@@ -9,13 +10,14 @@ private func fieldCount(of type: any Any.Type) -> Int
 @_silgen_name("swift_reflectionMirror_recursiveChildMetadata")
 private func fieldType(of type: any Any.Type, at index: Int, facts: UnsafeMutableRawPointer) -> any Any.Type
 
+@_silgen_name("swift_reflectionMirror_recursiveChildOffset")
+private func fieldOffset(of type: any Any.Type, at index: Int) -> Int
+
 /// Reads a type's stored properties and enum cases from Swift's runtime metadata, without a value of the type.
 struct TypeLayout {
     private enum Kind: UInt {
         case structure = 0x200, enumeration, optional
         case tuple = 0x301
-        case existential = 0x303
-        case extendedExistential = 0x307
     }
 
     /// Byte offsets in an enum's type descriptor.
@@ -35,10 +37,16 @@ struct TypeLayout {
         static let nameInRecord = 8
     }
 
-    /// The structs of these modules have value semantics, although many keep their content in an object.
+    /// The collections of these modules have value semantics, although they keep their content in an object.
     private static let valueModules = [
         "Swift.", "Foundation.", "FoundationEssentials.", "FoundationInternationalization.", "__C.", "HubCore.",
         "ProcessHub.", "OrderedCollections.", "DequeModule.", "HashTreeCollections.",
+    ]
+
+    /// The types of Swift and Foundation that have value semantics, although their properties do not show it.
+    private static let knownValues: [any Any.Type] = [
+        Bool.self, Character.self, Unicode.Scalar.self, Duration.self, Data.self, Date.self, UUID.self, URL.self,
+        Decimal.self, TimeZone.self, Locale.self, Calendar.self, DateComponents.self,
     ]
 
     private let type: any Any.Type
@@ -56,14 +64,23 @@ struct TypeLayout {
     var fields: [(name: String, type: any Any.Type)] { type is AnyClass ? [] : properties }
 
     /// Like ``fields``, but also of a class.
-    var properties: [(name: String, type: any Any.Type)] {
+    var properties: [(name: String, type: any Any.Type)] { storage.map { ($0.name, $0.type) } }
+
+    /// Like ``properties``, with whether each is a `var`.
+    var storage: [(name: String, type: any Any.Type, isVariable: Bool)] {
         guard kind == .structure || kind == .tuple || type is AnyClass else { return [] }
         return (0..<fieldCount(of: type)).map { index in
             // The name of a struct's field is a constant of the binary.
-            var facts: (name: UnsafePointer<CChar>?, UInt, UInt, UInt) = (nil, 0, 0, 0)
+            var facts: (name: UnsafePointer<CChar>?, UInt, isStrong: Bool, isVariable: Bool, UInt)
+            facts = (nil, 0, false, false, 0)
             let field = withUnsafeMutablePointer(to: &facts) { fieldType(of: type, at: index, facts: $0) }
-            return (facts.name.map { String(cString: $0) } ?? "", field)
+            return (facts.name.map { String(cString: $0) } ?? "", field, facts.isVariable)
         }
+    }
+
+    /// The distance of a stored property from the address of its object; `nil` if there is none of this name and type.
+    func offset(of name: String, as stored: any Any.Type) -> Int? {
+        properties.firstIndex { $0.name == name && $0.type == stored }.map { fieldOffset(of: type, at: $0) }
     }
 
     var enumDescriptor: UnsafeRawPointer? {
@@ -71,28 +88,63 @@ struct TypeLayout {
         return metadata.load(fromByteOffset: MemoryLayout<UInt>.size, as: UnsafeRawPointer.self)
     }
 
-    /// The classes that a value can hold at any depth, and the types that may hide one. References to processes do not
-    /// count.
-    var objects: [any Any.Type] {
-        var found: [any Any.Type] = []
+    /// Whether a copy of a value may share something with it: an object, a pointer, a closure, or any type that is not
+    /// known to be a plain value. References to processes do not count.
+    var hasObjects: Bool { plainTypes == nil }
+
+    /// Whether Swift has written the coding of every type in a value, so that its encoding depends on nothing else.
+    ///
+    /// A hand-written `encode(to:)` that uses the keys which Swift makes cannot be told from that.
+    var hasSynthesizedCoding: Bool { plainTypes?.allSatisfy { TypeLayout($0).isCodingSynthesized } == true }
+
+    /// The type, and all that its values hold at any depth; `nil` unless each of them is a plain value.
+    private var plainTypes: [any Any.Type]? {
+        var found: [ObjectIdentifier: any Any.Type] = [:]
         var open = [type]
-        var seen: Set<ObjectIdentifier> = []
         while let next = open.popLast() {
-            guard seen.insert(ObjectIdentifier(next)).inserted, !(next is any DistributedActor.Type) else { continue }
+            guard !(next is any DistributedActor.Type), found.updateValue(next, forKey: ObjectIdentifier(next)) == nil
+            else { continue }
             // A generic enum can nest itself without end.
-            if seen.count < 10_000, let parts = TypeLayout(next).parts { open += parts } else { found.append(next) }
+            guard found.count < 10_000, let parts = TypeLayout(next).parts else { return nil }
+            open += parts
         }
-        return found
+        return Array(found.values)
     }
 
-    /// The types that a value consists of; `nil` if a copy of the value may share an object with it.
+    /// The types that a value consists of; `nil` if a copy of the value may share something with it.
     private var parts: [any Any.Type]? {
-        if type is AnyClass || kind == .existential || kind == .extendedExistential { return nil }
         if let enumDescriptor {
             return Self.payloadCount(in: enumDescriptor) == 0 ? [] : cases?.compactMap(\.payload)
         }
-        guard isStruct, isOfValueModule else { return fields.map(\.type) }
-        return (type as? any Sequence.Type).map { [$0.elementType] } ?? []
+        guard isStruct else { return isTuple ? fields.map(\.type) : nil }
+        let name = String(reflecting: type)
+        if Self.knownValues.contains(where: { $0 == type }) { return [] }
+        if ["HubCore.", "ProcessHub."].contains(where: name.hasPrefix), !name.contains("<") { return [] }
+        if isOfValueModule {
+            if type is any Numeric.Type { return [] }
+            let ownsElements =
+                type is any RangeReplaceableCollection.Type || type is any ExpressibleByArrayLiteral.Type
+                || type is any ExpressibleByDictionaryLiteral.Type
+            if ownsElements, let sequence = type as? any Sequence.Type { return [sequence.elementType] }
+        }
+        // The runtime lists no properties of a type without reflection data, gives `Void` for a type that it cannot
+        // read, and may leave out some of a C struct.
+        func isEmpty<Value>(_: Value.Type) -> Bool { MemoryLayout<Value>.size == 0 }
+        let parts = fields.map(\.type)
+        if parts.isEmpty { return _openExistential(type, do: isEmpty) ? [] : nil }
+        return parts.contains { $0 == Void.self } || name.hasPrefix("__C.") ? nil : parts
+    }
+
+    private var isCodingSynthesized: Bool {
+        guard !isOfValueModule, let decodable = type as? any Decodable.Type else { return isOfValueModule || isTuple }
+        switch try? CodingProbe.request(of: decodable) {
+        // Swift's own keys have no raw values, and name every property.
+        case .keyed(let keys)?:
+            return !(keys is any RawRepresentable.Type)
+                && TypeLayout(keys).cases.map { $0.count == cases?.count ?? fields.count } == true
+        case .single?: return type is any RawRepresentable.Type
+        default: return false
+        }
     }
 
     typealias Case = (name: String, payload: (any Any.Type)?)

@@ -85,44 +85,50 @@ struct ActivityPlan: Sendable {
     /// hubs may have different activities of one name.
     func errorKind(in hub: HubID) -> String { "\(ProcessKind.activity) \(hub) \(name)" }
 
+    struct Result {
+        let end: ActivityReport.End
+        /// Why the activity cannot be decoded, or its answer cannot be stored.
+        var fault: String?
+        /// The error with which the attempt has failed.
+        var error: (any Error)?
+    }
+
     /// Makes one attempt.
-    ///
-    /// - Returns: how the attempt has ended, and the error text if the activity cannot be decoded or its answer cannot
-    ///   be stored.
-    func run(_ send: SavedSend, _ context: ActivityContext, with codec: Codec) async -> (
-        end: ActivityReport.End, fault: String?
-    ) {
+    func run(_ send: SavedSend, _ context: ActivityContext, with codec: Codec) async -> Result {
         let activity: any Activity
-        do { activity = try decode(send.call, codec) } catch { return (.notBegun, Instances.text(of: error)) }
+        do { activity = try decode(send.call, codec) } catch {
+            return Result(end: .notBegun, fault: Instances.text(of: error))
+        }
         do {
             let output: any Sendable = try await activity.run(context)
-            if send.then == nil { return (.value([]), nil) }
+            if send.then == nil { return Result(end: .value([])) }
             guard let output = output as? any Encodable else { return encodeResult(Int?.none, codec) }
             return encodeResult(output, codec)
         } catch {
             let text = Instances.text(of: error)
-            if let time = (error as? RetryLater)?.time(from: context.clock.now) {
-                return (.postponed(text, until: time), nil)
+            if let time = (error as? RetryLater)?.time(from: context.clock.now, orAfter: terms.backOff.lowerBound) {
+                return Result(end: .postponed(text, until: time), error: error)
             }
-            guard errors.contains(error) else { return (.failed(text), nil) }
+            guard errors.contains(error) else { return Result(end: .failed(text), error: error) }
             let kind = errorKind(in: send.receiver.hub)
             let form = errors.encoded(error, with: codec).flatMap { $0.bytes.count <= Limits.keptReplyBytes ? $0 : nil }
             // An error that cannot be kept is still final, and arrives as a `RemoteError`.
             let encoded = EncodedError(
                 kind: kind, type: form?.name ?? "\(Swift.type(of: error))", bytes: form?.bytes ?? [])
             let fault = form == nil ? "its error is too large, or cannot be encoded" : nil
-            return (.thrown((try? codec.encode(encoded)) ?? [], text), fault)
+            return Result(end: .thrown((try? codec.encode(encoded)) ?? [], text), fault: fault)
         }
     }
 
     /// Encodes a result for saving. If that fails or it is too large, returns an empty value and the reason.
-    private func encodeResult(_ output: any Encodable, _ codec: Codec) -> (end: ActivityReport.End, fault: String?) {
+    private func encodeResult(_ output: any Encodable, _ codec: Codec) -> Result {
         do {
             let bytes = try codec.encode(output)
-            if bytes.count <= Limits.keptReplyBytes { return (.value(bytes), nil) }
-            return (.value([]), "its result has \(bytes.count) bytes, and may have \(Limits.keptReplyBytes)")
+            if bytes.count <= Limits.keptReplyBytes { return Result(end: .value(bytes)) }
+            return Result(
+                end: .value([]), fault: "its result has \(bytes.count) bytes, and may have \(Limits.keptReplyBytes)")
         } catch {
-            return (.value([]), "its result cannot be encoded: \(Instances.text(of: error))")
+            return Result(end: .value([]), fault: "its result cannot be encoded: \(Instances.text(of: error))")
         }
     }
 }

@@ -19,15 +19,24 @@ distributed actor DeadLetterBox: Replicated, Journaled {
     static var idempotent: Set<MethodName> { ["page(after:limit:)", "count()", "discard(_:)", "erase(_:)"] }
 
     private var box = DeadLetters()
+    private let refusals = LogRate()
 
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-    /// Stores the given-up sends that a process hands over.
+    /// Stores the given-up sends that a process hands over. If they do not fit, the process keeps them and tries again.
     distributed func take(_ handoff: OutboxHandoff) throws {
         var letters: [DeadLetters.Letter] = []
         for case .send(let send) in try OutboxHandoff.changes(in: handoff.bytes) {
             let bytes = OutboxHandoff.bytes(of: .send(send))
             letters.append(.init(send.id, bytes, at: actorSystem.calls.wall, isReported: handoff.isReported))
+        }
+        guard box.hasRoom(for: letters) else {
+            let why = "the hub has no room for more dead letters: retry or discard some with `phub set-aside`"
+            actorSystem.calls.meters.count(.refusedDeadLetter, times: letters.count)
+            if refusals.admits(at: Clock.elapsed()) {
+                actorSystem.calls.logger.error("\(why)", metadata: ["hub": "\(id.hub)"])
+            }
+            throw HubError(.overloaded, why, outcome: .notExecuted)
         }
         try record(.added(letters))
         actorSystem.calls.meters.count(.deadLetter, times: letters.count)
@@ -83,12 +92,7 @@ distributed actor DeadLetterBox: Replicated, Journaled {
         return []
     }
 
-    func apply(_ change: DeadLetters.Change) {
-        guard case let dropped = box.apply(change), dropped > 0, !Replay.isUnderWay else { return }
-        actorSystem.calls.meters.count(.droppedDeadLetter, times: dropped)
-        actorSystem.calls.logger.error(
-            "the oldest dead letters were dropped to make room", metadata: ["hub": "\(id.hub)", "count": "\(dropped)"])
-    }
+    func apply(_ change: DeadLetters.Change) { box.apply(change) }
 
     func prepareHandoverState() -> DeadLetters { box }
     func alterHandoverState(_ received: DeadLetters) { box = received }

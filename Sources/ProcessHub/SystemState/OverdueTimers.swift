@@ -4,7 +4,7 @@ internal import HubCore
 internal import Synchronization
 
 /// Limits how many overdue timers of a hub fire at once, as after an outage. ``TimerBacklog`` hands out the permits. A
-/// timer that waits has no task, and does not block its process.
+/// timer that waits has no task, and does not block its process: a call fires it first (``DueTimers``).
 final class OverdueTimers: Sendable {
     /// Begins to fire a timer, and calls its argument when that has ended.
     typealias Firing = @Sendable (_ done: @escaping @Sendable () -> Void) -> Void

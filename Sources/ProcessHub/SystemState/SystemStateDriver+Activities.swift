@@ -267,15 +267,18 @@ extension SystemStateDriver {
             return await code.run { await plan.run(send, context, with: calls.codec) }
         }
         if Task.isCancelled, !plan.type.finishesWhenCancelled, result.end.isFinal {
-            result = (result.end.afterCancellation, nil)
+            result = ActivityPlan.Result(end: result.end.afterCancellation, error: CancellationError())
             let why =
                 "it was cancelled, so its result may be cut off: keep partial work with context.checkpoint, and set "
                 + "finishesWhenCancelled only if run never returns a part"
             let level: Logger.Level = running.isUnwanted.load(ordering: .relaxed) ? .debug : .warning
             log(level, "the result of an activity came late, and does not count", send, of: holder.child, why: why)
         }
-        if let why = result.end.failure { span?.setStatus(SpanStatus(code: .error, message: why)) }
-        return result
+        if let span, let why = result.end.failure {
+            span.setStatus(SpanStatus(code: .error, message: why))
+            span.attributes["error.type"] = result.error.map(errorType)
+        }
+        return (result.end, result.fault)
     }
 
     /// Handles an activity that this node cannot run, which the scheduler passes on like an ordinary send. It is
@@ -394,8 +397,7 @@ extension SystemStateDriver {
         var reporting = ActivityReporting(hasDrainer: drainer(of: holder.child) != nil, at: Clock.elapsed())
         var mayHaveArrived = false
         while callbacks != nil, !calls.hasCrashed {
-            let current = mayHaveArrived ? report.repeated(at: wall) : report
-            let answer = await offer(current, to: holder, systemState, asksDrainer: reporting.asksDrainer)
+            let answer = await offer(report, to: holder, systemState, asksDrainer: reporting.asksDrainer)
             let isInTransit = systemState.state.withLock {
                 $0.scheduler.isOrphan && $0.scheduler.mayPassOn(report, in: hub)
             }

@@ -32,7 +32,7 @@ extension SystemStateDriver {
             switch delivery {
             case .committed, .answered, .refused: return state.untold.take(for: send.receiver)
             case .missed, .absentMethod: if !isClosed { state.missing[key] = child }
-            case .threw, .unknown, .impossible: break
+            case .threw, .failedHalfway, .unknown, .impossible: break
             }
             return []
         }

@@ -82,7 +82,6 @@ final class SystemStateDriver: Sendable {
     private let faults = LogRate()
     let failedAttempts = LogRate()
     let cutSends = LogRate()
-    private let forgottenKeys = LogRate()
     private let unchangedTimers = LogRate()
 
     var calls: CallDriver { instances.calls }
@@ -241,13 +240,6 @@ extension SystemStateDriver: SystemStateDelegate {
         var metadata: Logger.Metadata {
             ["child": "\(Escaped(instance.child.rawValue))", "kind": "\(instance.kind.kind)"]
         }
-        if warnings.forgottenKeys > 0 {
-            calls.meters.count(.forgottenKey, times: warnings.forgottenKeys)
-            if forgottenKeys.admits(at: Clock.elapsed()) {
-                logger.warning(
-                    "an idempotency key is forgotten before its time: raise keyRetention", metadata: metadata)
-            }
-        }
         if let name = warnings.loopingTimer {
             let fix = "schedule it for a later time than the one that it fires for, or with every:"
             log("a timer keeps setting itself for a time that has come", instance.child, ["timer": name, "mend": fix])
@@ -266,8 +258,9 @@ extension SystemStateDriver: SystemStateDelegate {
     /// Runs an empty turn, so that a snapshot follows and saves the system state's changes.
     private func touch(_ instance: Instance, for systemState: SystemStateCell, _ task: TurnHandle) async {
         await deliveries.untilOpen(instance.child)
-        let isRun = await calls.server.runTurn(in: instance, of: nil, in: task, for: calls.callDeadline) {}
-        systemState.change { $0.scheduler.touched(isRun: isRun, at: Clock.elapsed()) }
+        let turn = await calls.server.ownTurn(in: instance, of: nil)
+        if let turn { await calls.server.run(turn, in: instance, of: nil, (task, calls.callDeadline)) {} }
+        systemState.change { $0.scheduler.touched(isRun: turn != nil, at: Clock.elapsed()) }
     }
 
     /// Replaces a long journal by a new snapshot, or drops the journal if that is not possible.
@@ -312,33 +305,72 @@ extension SystemStateDriver {
         inTask(body)
     }
 
-    /// Runs the timer's method in a turn, gives the outcome to the scheduler, and reports a failure.
+    /// Waits for the timer's turn, and fires it unless that has become needless.
     private func fire(_ timer: SavedTimer, in instance: Instance, for systemState: SystemStateCell, _ task: TurnHandle)
         async
     {
         await deliveries.untilOpen(instance.child)
         let method = calls.sender.method(timer.call.method, of: instance.kind.kind)
+        guard let turn = await calls.server.ownTurn(in: instance, of: method) else {
+            return systemState.change { $0.scheduler.notFired(timer.name, at: Clock.elapsed()) }
+        }
+        let isDue = systemState.state.withLock { $0.scheduler.admit(timer: timer.name) }
+        await run(isDue ? timer : nil, as: turn, in: instance, task) {}
+    }
+
+    func fire(_ due: DueTimers, as turn: TurnID, in instance: Instance) {
+        inTask { [calls] task in
+            if calls.server.pause.isOn { await calls.server.pause.untilServing() }
+            var due = due
+            // Otherwise the call is refused too.
+            let mayRun = instance.isOwned && calls.penalties.refusal(by: instance) == nil
+            let systemState = mayRun ? instance.info.systemState : nil
+            let timer = systemState?.state.withLock { $0.scheduler.takeTimer(of: &due) }
+            await self.run(timer, as: turn, in: instance, task) { [due] in
+                guard systemState?.state.withLock({ $0.scheduler.nextTimer(of: due) }) != nil else { return }
+                instance.admit(calls.server.mintTurn(), for: due, continues: true)
+            }
+        }
+    }
+
+    /// Runs the method of an admitted timer, gives the outcome to the scheduler, and reports a failure.
+    ///
+    /// - Parameters:
+    ///   - timer: `nil` only ends the turn.
+    ///   - then: runs after the method, before the turn ends.
+    private func run(
+        _ timer: SavedTimer?, as turn: TurnID, in instance: Instance, _ task: TurnHandle, then: () -> Void
+    ) async {
+        guard let timer, let systemState = instance.info.systemState else {
+            return await calls.server.run(turn, in: instance, of: nil, (task, calls.callDeadline)) {}
+        }
+        let method = calls.sender.method(timer.call.method, of: instance.kind.kind)
         let blocks = instance.kind.isConcurrent ? 1 : 0
         let ended = calls.testHooks?.keptCalls.begin(method.name, of: instance.id, deadline: timer.deadline)
         defer { ended?() }
         var failed: SavedTimer?
-        let isRun = await calls.server.runTurn(
-            in: instance, of: method, in: task, for: timer.deadline ?? calls.callDeadline
-        ) {
+        await calls.server.run(turn, in: instance, of: method, (task, timer.deadline ?? calls.callDeadline)) {
             let began = wall
-            var (isDue, error) = systemState.state.withLock { state in
+            var error = systemState.state.withLock { state in
                 state.blocks += blocks
-                return state.admit(timer)
+                return state.begin(timer)
             }
             let ticks = CalendarRule.ticks(of: timer, at: began)
-            if isDue { error = await call(timer, method, in: instance, missedTicks: ticks.missed) }
+            var changed: Receiver?
+            if error == nil, let failure = await call(timer, method, in: instance, missedTicks: ticks.missed) {
+                error = failure.text
+                // Only the calls of an entity are undone.
+                if failure.mayHaveChanged, instance.kind.entity == nil, !instance.kind.kind.isSystem {
+                    changed = Receiver(instance.child, of: instance.id.hub, kind: instance.kind.kind)
+                }
+            }
             let end = wall
             failed = systemState.state.withLock {
-                $0.scheduler.fired(timer, error: error, began: began, next: ticks.next, at: end)
+                $0.scheduler.fired(timer, error: error, began: began, next: ticks.next, changed: changed, at: end)
             }
             systemState.release(blocks)
+            then()
         }
-        if !isRun { systemState.change { $0.scheduler.notFired(timer.name, at: Clock.elapsed()) } }
         guard let failed else { return }
         let report = FailedTimer(
             child: instance.child, name: failed.name, failures: failed.failures.count, error: failed.failures.last)
@@ -348,9 +380,9 @@ extension SystemStateDriver {
 
     /// Calls the timer's method.
     ///
-    /// - Returns: the error text; `nil` on success.
+    /// - Returns: the error's text, and whether the method may have changed the state; `nil` on success.
     private func call(_ timer: SavedTimer, _ method: MethodPlan, in instance: Instance, missedTicks: Int) async
-        -> String?
+        -> (text: String, mayHaveChanged: Bool)?
     {
         let call = OnceCall(
             "\(timer.name)@\(timer.due)", in: instance.info, missedTicks: missedTicks, checkpoint: timer.call.checkpoint
@@ -366,11 +398,12 @@ extension SystemStateDriver {
         } catch is ResultFault {
             return nil  // Nobody reads the result.
         } catch let refused as CallRefused {
-            return refused.error.message.capped(bytes: Limits.shownBytes)
+            return (refused.error.message.capped(bytes: Limits.shownBytes), false)
         } catch let fault as ArgumentFault {
-            return "its arguments cannot be decoded: \(fault.reason)".capped(bytes: Limits.shownBytes)
+            return ("its arguments cannot be decoded: \(fault.reason)".capped(bytes: Limits.shownBytes), false)
         } catch {
-            return Instances.text(of: error)
+            let hasRun = instance.kind.methods[method.name] != nil && call.hasRun.load(ordering: .relaxed)
+            return (Instances.text(of: error), hasRun && !(error is RetryLater))
         }
     }
 

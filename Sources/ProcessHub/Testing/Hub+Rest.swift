@@ -100,6 +100,29 @@ extension Hub {
         runtime.durability.idle.pollAll()
     }
 
+    /// How many failures of processes this node has seen, in all its hubs.
+    package var failuresSeen: Int { node.instances.failureLog.total.load(ordering: .relaxed) }
+
+    /// Whether an instance whose body has ended still lets its calls finish, or the hub has yet to act on an event.
+    package var mayBeRestarting: Bool {
+        !runtime.driver.isIdle || node.instances.all.contains { $0.read { $0.body == .over && $0.isPaused } }
+    }
+
+    /// How long each process that has failed still waits for its restart.
+    package var backoffs: [Duration] {
+        let now = Clock.elapsed()
+        return runtime.driver.inspect { $0.nextTries }.filter { $0 > now }.map(now.duration(to:))
+    }
+
+    /// Makes failures older and backoffs shorter, just before the test's clock advances by `time`.
+    package func clockAdvances(by time: Duration) { runtime.driver.post(.clockAdvances(by: time)) }
+
+    /// Begins the restarts that have become due, now that the test's clock has advanced.
+    package func clockAdvanced() {
+        runtime.driver.post(.clockAdvanced)
+        node.downtimes.withLock { $0.forgetAnswers() }
+    }
+
     /// Fires the timers that are due by the test's clock, and wakes the sleepers whose timers are.
     ///
     /// - Returns: when the next one is due, and whether any was.
@@ -114,6 +137,11 @@ extension Hub {
             .min()
         let hasRun = alarms.hasRung || slots.hasOffered || index?.hasWoken == true
         return (next.map { HubClock.Instant(since1970: .nanoseconds($0)) }, hasRun)
+    }
+
+    /// Has the changes saved that tasks have made to entities, without waiting for the next look.
+    package func lookForChanges() async {
+        for state in copiedStates { await node.calls.server.lookForChange(in: state.instance) }
     }
 
     /// The states of this node's instances that go to replicas or a store.

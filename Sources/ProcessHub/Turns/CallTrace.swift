@@ -3,11 +3,18 @@
 internal import HubCore
 internal import HubWire
 internal import Instrumentation
+internal import Tracing
 
 /// A caller's context on the wire: its ``CallValues``, its origin, and the headers injected by the program's instrument.
 struct CallTrace: Sendable {
     /// Alternating names and values; empty without a context.
     var bytes: [UInt8] = []
+
+    /// How many sends and activities in a row have continued the current trace.
+    private enum Hops: ServiceContextKey {
+        typealias Value = Int
+        static let header = CallOrigin.header + " hops"
+    }
 
     /// The current task's context. Tracing never fails a call: if the headers do not fit, the longest are dropped.
     static var current: CallTrace {
@@ -18,6 +25,7 @@ struct CallTrace: Sendable {
             writer.text(CallOrigin.header)
             writer.text(origin.text)
         }
+        if let hops = context[Hops.self] { write(hops: hops, into: &writer) }
         inject(context, into: &writer, upTo: Limits.traceBytes) { _ in true }
         return CallTrace(bytes: writer.bytes)
     }
@@ -25,15 +33,25 @@ struct CallTrace: Sendable {
     /// The headers that are saved with a send or an activity, so that it continues the current trace.
     ///
     /// Instruments also inject baggage and headers of their own, which may hold personal data or secrets. So a header is
-    /// saved only if its name is that of a trace's id, as in W3C's, Zipkin's, Jaeger's and X-Ray's formats.
+    /// saved only if it identifies the trace.
     static var saved: CallTrace {
-        guard let context = ServiceContext.current else { return CallTrace() }
-        var writer = ByteWriter()
-        inject(context, into: &writer, upTo: Limits.savedTraceBytes) { name in
-            !name.contains("baggage") && !name.hasPrefix("uberctx")
-                && ["trace", "span", "b3"].contains { name.contains($0) }
+        guard var context = ServiceContext.current else { return CallTrace() }
+        if context[Hops.self] ?? 0 >= Limits.traceHops {
+            // A loop of sends or activities would never end its trace.
+            let root = startSpan("process_hub continuation", context: .topLevel)
+            root.addLink(SpanLink(context: context, attributes: [:]))
+            root.end()
+            context = root.context
         }
+        var writer = ByteWriter()
+        inject(context, into: &writer, upTo: Limits.savedTraceBytes, where: identifiesTrace)
+        if writer.count > 0 { write(hops: (context[Hops.self] ?? 0) + 1, into: &writer) }
         return CallTrace(bytes: writer.bytes)
+    }
+
+    private static func write(hops: Int, into writer: inout ByteWriter) {
+        writer.text(Hops.header)
+        writer.text(String(hops))
     }
 
     /// Writes the instrument's headers, the shortest first, while the writer stays within `limit` bytes.
@@ -45,9 +63,23 @@ struct CallTrace: Sendable {
         for (name, value) in headers.sorted(by: { $0.value.utf8.count < $1.value.utf8.count }) where isWanted(name) {
             let before = writer.count
             writer.text(name)
-            writer.text(value)
-            if writer.count > limit { writer.truncate(to: before) }
+            // The value's length takes up to two bytes.
+            let kept = name == "tracestate" ? cut(traceState: value, toBytes: limit - writer.count - 2) : value
+            if let kept { writer.text(kept) }
+            if kept == nil || writer.count > limit { writer.truncate(to: before) }
         }
+    }
+
+    /// Drops whole entries as W3C's trace context asks: first those of over 128 bytes, and then from the end.
+    private static func cut(traceState: String, toBytes room: Int) -> String? {
+        if traceState.utf8.count <= room { return traceState }
+        var kept = ""
+        for entry in traceState.split(separator: ",") where entry.utf8.count <= 128 {
+            let longer = kept.isEmpty ? String(entry) : "\(kept),\(entry)"
+            if longer.utf8.count > room { break }
+            kept = longer
+        }
+        return kept.isEmpty ? nil : kept
     }
 
     private var headers: [String: String] {
@@ -66,6 +98,7 @@ struct CallTrace: Sendable {
         var context = ServiceContext.topLevel
         InstrumentationSystem.instrument.extract(headers, into: &context, using: Headers())
         context[CallOrigin.Key.self] = headers[CallOrigin.header].flatMap(CallOrigin.init(text:))
+        context[Hops.self] = headers[Hops.header].flatMap { Int($0) }
         for (name, value) in headers where name.utf8.first == Self.valueMark {
             let own = String(decoding: name.utf8.dropFirst(), as: UTF8.self)
             context[CallValues.Key.self] = (context[CallValues.Key.self] ?? [:]).merging([own: value]) { $1 }

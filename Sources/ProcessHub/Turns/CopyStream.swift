@@ -150,7 +150,7 @@ final class CopyStream: Sendable {
     func hurry() { post(.hurried(id)) }
     func altered() { post(.altered(id)) }
     func stopping() { post(.stopping(id)) }
-
+    func failing() { post(.failing(id, changed: changed)) }
     func suspended() { post(.suspended(id)) }
     func lostConflict() { post(.lostConflict(id)) }
 

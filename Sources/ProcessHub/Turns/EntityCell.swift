@@ -33,8 +33,6 @@ final class EntityCell: Sendable {
         /// The idempotency keys and sends of its call-backs. Their stored answers are revoked if the call is rolled
         /// back.
         var keys: [Once] = []
-        /// In a debug build, the state that a journaled entity began with.
-        var compared: [UInt8]?
         /// Opens when the call-backs have ended.
         var quiet: Latch?
         /// For the entity's history: the methods that were called, and the writer to adopt if the call's transaction
@@ -63,9 +61,13 @@ final class EntityCell: Sendable {
     struct State {
         /// The state that the initializer made.
         var fresh: (any Sendable)?
-        /// The state after the last call, if the kind may have a `run()`, or in a debug build or a test.
+        /// The state after the last call or recorded change, and the bytes that `state` had in the actor then.
         var settled: (any Sendable)?
-        /// A change by `run()` was undone, and no call has failed for it yet.
+        var settledMemory: [UInt8] = []
+        /// The timer of the next look for a change between calls, and the time from the last call to the last look.
+        var nextLook: TimerID?
+        var watchedTime = Duration.zero
+        /// A change between calls was undone, and no call has failed for it yet.
         var hasUnreportedUndo = false
         /// A `LastEncoding` of its state, if that is large.
         var lastEncoding: (any Sendable)?
@@ -84,6 +86,10 @@ final class EntityCell: Sendable {
     let state = Mutex(State())
     let kind: KindPlan
     let hasObjects: Bool
+    let stateOffset: Int?
+    let hasReads: Bool
+    /// Whether the state may be unsaved although no method that writes has run. The next turn then counts as a change.
+    let needsSave = Atomic(false)
     /// `nil` unless the kind tracks presence.
     let presence: PresenceCell?
     /// `nil` unless the kind keeps a history.
@@ -93,6 +99,8 @@ final class EntityCell: Sendable {
     init(_ kind: KindPlan) {
         self.kind = kind
         hasObjects = kind.entity?.hasObjects == true
+        stateOffset = kind.entity?.stateOffset
+        hasReads = kind.handover?.saving.reads.isEmpty == false
         secrets = kind.entity?.secrets ?? SecretProperties()
         presence = kind.tracksPresence ? PresenceCell() : nil
         history = kind.entity?.history == nil ? nil : HistoryCell()
@@ -103,9 +111,6 @@ final class EntityCell: Sendable {
         guard history != nil, case let call = PastCall(method.rawValue, by: .current) else { return }
         state.withLock { $0.call?.calls.append(call) }
     }
-
-    /// Whether `run()` may change the state. A journaled entity refuses that when the change is recorded.
-    var watchesBody: Bool { !kind.hasNoBody && !kind.systemState.isJournaled }
 
     /// Counts the end of a call-back, and wakes the outer call if that waits for the last one.
     func callBackEnded() {

@@ -25,20 +25,13 @@ final class HistoryHost: Sendable {
     }
 
     let release: String
-    /// Whether histories are recorded now. They are not while the states are spread over the directories of several
-    /// nodes, since each directory would get only a part of a history.
-    let isKept: @Sendable () -> Bool
     let reading: Reading
     /// The origin of an outside request to stop an entity.
     let stopper: @Sendable (ChildID) -> CallOrigin?
 
-    init(
-        release: String, isKept: @escaping @Sendable () -> Bool, _ reading: Reading,
-        stopper: @escaping @Sendable (ChildID) -> CallOrigin?
-    ) {
+    init(release: String, _ reading: Reading, stopper: @escaping @Sendable (ChildID) -> CallOrigin?) {
         self.stopper = stopper
         self.release = release
-        self.isKept = isKept
         self.reading = reading
     }
 }
@@ -46,7 +39,7 @@ final class HistoryHost: Sendable {
 extension InstanceInfo {
     /// Lets the history of an entity that begins anew go on after that of its stopped predecessor.
     func followEarlierHistory(of child: ChildID) async throws {
-        guard let cell = entity?.history, let host = environment?.history.load(), host.isKept() else { return }
+        guard let cell = entity?.history, let host = environment?.history.load() else { return }
         let time = try await host.reading.lastTime(child)
         cell.writer.withLock { $0?.follow(entryAt: time) }
     }
@@ -58,7 +51,7 @@ extension Instance {
     func endingHistory(in last: HandedState, of entity: EntityPlan?, _ host: HistoryHost?, at wall: WallTime)
         -> HandedState
     {
-        guard let entity, let keptFor = entity.history, let host, host.isKept() else { return last }
+        guard let entity, let keptFor = entity.history, let host else { return last }
         var stopped = last
         let origin = info.entity?.history?.stopper.withLock { $0 } ?? host.stopper(child) ?? CallOrigin()
         if let stateOnly {

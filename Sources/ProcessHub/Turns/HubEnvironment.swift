@@ -21,14 +21,8 @@ final class HubEnvironment: Sendable {
     /// Whether entities save differences: the hub is set up for that, and all members can read them.
     let savesDifferences = Atomic(false)
     let store: Store
-    /// Whether every move makes the new instance before it ends the old one.
-    let swapsHot: Bool
 
-    init(
-        dependencies: Dependencies, interceptors: [any CallInterceptor], store: (any HubStore)? = nil,
-        swapsHot: Bool = false
-    ) {
-        self.swapsHot = swapsHot
+    init(dependencies: Dependencies, interceptors: [any CallInterceptor], store: (any HubStore)? = nil) {
         self.store = store.map { $0 is any FieldIndexing ? .indexing : .plain } ?? .absent
         self.dependencies = dependencies
         self.interceptors = interceptors

@@ -11,6 +11,8 @@ enum Waiter: Sendable {
     case wire(WireCall)
     /// A cast of this node, which gets a task too.
     case cast(LocalCast)
+    /// The timers that run before a call.
+    case timers(DueTimers)
 }
 
 /// What a waiting local caller is told: to run its turn, or why it cannot.
@@ -40,6 +42,23 @@ extension Instance {
 
     /// Starts a turn that no caller has asked for, even if the process is about to stop. It does not wait.
     func admitOwn(_ turn: TurnID) -> Bool { state.withLock { $0.life.mailbox.admitOwn(turn: turn) } }
+
+    /// What must run before a call that arrives now. A standby fires no timers.
+    @inline(__always)
+    var dueTimers: DueTimers? {
+        guard let systemState = info.systemState, role == .active || !owner.hub.isOfCopies else { return nil }
+        return systemState.state.withLock { $0.scheduler.dueTimers(at: owner.systemStates?.wall ?? .min) }
+    }
+
+    /// Starts or queues a turn for due timers. See ``Mailbox/admit(_:for:continues:)``.
+    func admit(_ turn: TurnID, for due: DueTimers, continues: Bool = false) {
+        let admission = state.withLock { state in
+            let admission = state.life.mailbox.admit(turn, for: due, continues: continues)
+            if admission == .wait { state.waiters[turn] = .timers(due) }
+            return admission
+        }
+        if admission == .run { owner.systemStates?.fire(due, as: turn, in: self) }
+    }
 
     /// Submits a call to the mailbox, and keeps `waiter` if the call has to wait.
     func arrive(

@@ -82,6 +82,8 @@ final class Instance: Sendable {
     let awaitsState = Atomic(false)
     /// Its `run()` has been cancelled before, so the next one runs on the same actor.
     let hadCancelledBody = Atomic(false)
+    /// Its `run()` has thrown, and `life` has not heard of it yet. A snapshot must not count as one from before that.
+    let hasBodyThrown = Atomic(false)
 
     init(_ order: StartOrder, kind: KindPlan, owner: InstanceOwner, standIn: (any DistributedActor, InstanceInfo)) {
         self.owner = owner
@@ -167,13 +169,16 @@ final class Instance: Sendable {
             facts.isTemporary = copies.child.restart == .temporary
             facts.isOwned = isOwned
         }
+        facts.kind = kind.kind
         facts.handsOver = kind.handover != nil
+        // A standby starts again from the state that its node holds as a replica.
+        facts.keepsStateAfterFailure = kind.keepsStateAfterFailure && !owner.isOfStandbys
         facts.isConcurrent = kind.isConcurrent
         facts.isPassive = role == .passive
         facts.hasSystemState = info.systemState != nil
         facts.hasBody = hasCode && !kind.hasNoBody
         facts.terminates = hasCode && !kind.hasNoEnd && penalties.penalty(on: .ending, of: self) == nil
-        facts.hearsRole = hasCode && owner.signal.tells(.active)
+        facts.hearsRole = hasCode && owner.signal != nil
         facts.isPenalized = penalties.bars(self)
         facts.awaitsOwnStop = awaitsOwnStop
         return facts

@@ -34,8 +34,8 @@ final class InstanceOwner: Sendable {
     let systemStates: (any SystemStateDelegate)?
     /// `nil` unless the hub allows transactions.
     let transactions: (any TransactionHost)?
-    /// The roles that processes are notified of.
-    let signal: RoleSignal
+    /// The roles that processes are notified of; `nil` without replicas.
+    let signal: RoleSignal?
     /// Looks up the version and arrival time of the state that this node holds as a replica of a process.
     let held: (@Sendable (ChildID) -> (version: UInt64, since: Instant)?)?
     /// The ownership lease; `nil` unless an external authority grants the right to run processes.
@@ -51,7 +51,7 @@ final class InstanceOwner: Sendable {
         hub: HubID, shownAs visibleHub: HubID? = nil, kinds: Set<ProcessKind>, of registered: Kinds,
         hooks: (any StartHooks)? = nil, copies: (any DurabilityDelegate)? = nil,
         systemStates: (any SystemStateDelegate)? = nil,
-        transactions: (any TransactionHost)? = nil, signal: RoleSignal = .none,
+        transactions: (any TransactionHost)? = nil, signal: RoleSignal? = nil,
         held: (@Sendable (ChildID) -> (version: UInt64, since: Instant)?)? = nil, leaseExpiry: LeaseExpiry? = nil,
         maySuspend: Bool = false, on host: any InstanceHost, report: @escaping @Sendable (InstanceReport) -> Void
     ) {
@@ -73,6 +73,8 @@ final class InstanceOwner: Sendable {
 
     /// - Returns: `nil` for a kind that the hub may not run on this node.
     func plan(of kind: ProcessKind) -> KindPlan? { plans[kind] }
+
+    var isOfStandbys: Bool { held != nil }
 
     func process(_ child: ChildID) -> ProcessID { ProcessID(hub: hub, child: child) }
 }

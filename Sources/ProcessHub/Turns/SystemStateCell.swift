@@ -25,6 +25,8 @@ protocol SystemStateDelegate: AnyObject, Sendable {
     func send(_ signal: RawSignal, of child: ChildID)
     func opened(_ systemState: SystemStateCell, of instance: Instance)
     func perform(_ work: SystemStateCell.Work, for systemState: SystemStateCell)
+    /// Runs a turn that the mailbox has admitted for due timers.
+    func fire(_ due: DueTimers, as turn: TurnID, in instance: Instance)
     func ended(_ systemState: SystemStateCell, of id: ProcessID, isStopped: Bool)
     /// Brings the target instance of a move, which takes no calls yet, up to date with the serving instance's journal.
     func catchUp(_ instance: Instance) async
@@ -119,17 +121,16 @@ final class SystemStateCell: Sendable {
             _modify { yield &writer.scheduler }
         }
 
-        /// Decides whether a timer fires. Call this in the timer's turn.
+        /// Notes that a timer which the scheduler has admitted fires. Call this in the timer's turn.
         ///
-        /// - Returns: whether to call its method, or why it has failed already.
-        mutating func admit(_ timer: SavedTimer) -> (isDue: Bool, error: String?) {
-            guard scheduler.admit(timer: timer.name) else { return (false, nil) }
+        /// - Returns: why it has failed already; `nil` to call its method.
+        mutating func begin(_ timer: SavedTimer) -> String? {
             if let (due, why) = revertedTimers.removeValue(forKey: timer.name), due == timer.due {
-                return (false, "its changes were dropped: \(why)".capped(bytes: Limits.shownBytes))
+                return "its changes were dropped: \(why)".capped(bytes: Limits.shownBytes)
             }
             if unsavedTimers.count >= 2 * Limits.firingTimers { unsavedTimers = [:] }
             if writer.scheduler.settings.isSynchronous { unsavedTimers[timer.name] = timer.due }
-            return (true, nil)
+            return nil
         }
     }
 
@@ -183,9 +184,9 @@ final class SystemStateCell: Sendable {
 
 extension SystemStateCell {
     /// Loads the system state from the saved state that the instance starts from.
-    func adopt(_ handed: HandedState, _ contents: FramedStateContents) {
+    func adopt(_ handed: HandedState, _ contents: FramedStateContents, hasSecrets: Bool) {
         change { state in
-            state.writer.adopt(handed, contents)
+            state.writer.adopt(handed, contents, hasSecrets: hasSecrets)
             state.adopted = state.scheduler.state.events.end
         }
     }
@@ -270,6 +271,20 @@ extension SystemStateCell {
         }
         for letter in letters { delegate?.log(givenUp: letter, of: instance.child, isRateLimited: false) }
         if let home { home.delegate.ended(self, of: home.id, isStopped: isStopped) }
+        proceed()
+    }
+
+    /// Makes a cell that has no instance deliver the sends of the state that it has adopted.
+    func orphan(of id: ProcessID, _ delegate: any SystemStateDelegate) {
+        state.withLock { state in
+            state.scheduler.settings.activities = delegate.activityTerms
+            state.home = (id, delegate)
+            state.phase = .ended(isStopped: false, goesOn: true)
+            state.isClosed = true
+            _ = state.scheduler.begin(since: nil, at: delegate.wall)
+            state.scheduler.orphan(isAlone: false)
+        }
+        delegate.ended(self, of: id, isStopped: false)
         proceed()
     }
 }
@@ -392,6 +407,8 @@ final class OnceCall: Sendable {
     let checkpoint: [UInt8]
     /// Set by an intercepted call once the interceptors have let it through.
     let hasRun = Atomic(false)
+    /// The method has thrown ``RetryLater``, and so says that a repeat is safe.
+    let asksForRetry = Atomic(false)
 
     init(_ id: String, in process: InstanceInfo, missedTicks: Int = 0, checkpoint: [UInt8] = []) {
         self.id = id

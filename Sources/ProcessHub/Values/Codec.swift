@@ -66,6 +66,13 @@ package final class Codec: Sendable {
         return bytes
     }
 
+    /// Like `encode`, with the same bytes for equal values.
+    func encodeInOrder<Value: Encodable>(_ value: Value) throws -> [UInt8] {
+        let bytes = try encoder.ordering.encode(value)
+        observer.load()?.see(bytes[...], Value.self)
+        return bytes
+    }
+
     package func decode<T: Decodable>(_ type: T.Type, from bytes: [UInt8]) throws -> T {
         try decoder.decode(type, from: bytes)
     }
@@ -79,6 +86,11 @@ package final class Codec: Sendable {
         T
     > {
         try decoder.decode(bytes, growingTo: fresh, after: former, encoder)
+    }
+
+    /// Decodes a state or a change. With `isWhole`, it throws if that has a property which its type lacks.
+    func decode<T: Codable>(_ type: T.Type, from bytes: [UInt8], isWhole: Bool, version: String) throws -> T {
+        isWhole ? try decoder.decodeWhole(type, from: bytes, version: version, encoder) : try decode(type, from: bytes)
     }
 
     func encode(state: some Codable, keeping unknown: UnknownProperties) throws(SealFault) -> [UInt8] {

@@ -11,12 +11,21 @@ package struct DateText {
         case form = "write it year first, such as 2030-01-31T12:00:00Z"
         case noZone = "it needs a time and a zone, such as 2030-01-31T12:00:00Z or 2030-01-31 13:00:00+01"
         case unreal = "there is no such day, time or offset"
+        case abbreviation = "an abbreviation may name several zones; write an offset, such as 2030-01-31 13:00:00+01"
+        case clockChange = "the zone's clocks skip or repeat this time; write its offset, such as +01"
+        case infinite = "a Date cannot be infinite; write a day, or null for an optional"
     }
 
-    private var rest: Substring.UTF8View
+    /// A zone's seconds east of Greenwich, at a time in seconds since 1970.
+    package typealias Zone = @Sendable (Int64) -> Int64
 
-    package static func date(_ text: String) throws(Fault) -> Date {
-        var parser = DateText(rest: text[...].utf8)
+    private var rest: Substring.UTF8View
+    private let zone: Zone?
+
+    /// - Parameter zone: that of a day or a time which has none. A day stands for its first moment.
+    package static func date(_ text: String, in zone: Zone? = nil) throws(Fault) -> Date {
+        guard !text.hasSuffix("infinity") else { throw .infinite }
+        var parser = DateText(rest: text[...].utf8, zone: zone)
         return try parser.date()
     }
 
@@ -31,17 +40,33 @@ package struct DateText {
         var year = (take("-") ? -1 : 1) * (try number(digits: 4...6))
         let month = try number(after: "-", digits: 1...2)
         let day = try number(after: "-", digits: 1...2)
-        guard take("T", "t", " ") else { throw rest.isEmpty ? .noZone : .form }
+        if rest.isEmpty {
+            guard let midnight = Self.midnight(year, month, day) else { throw .unreal }
+            return try moment(showing: midnight, isDay: true)
+        }
+        guard take("T", "t", " ") else { throw .form }
         let hour = try number(digits: 1...2)
         let minute = try number(after: ":")
         let hasSeconds = take(":")
         let second = hasSeconds ? try number() : 0
         let fraction = hasSeconds && take(".", ",") ? Double("0.\(try digits(1...Int.max))") ?? 0 : 0
-        let offset = try offset()
+        let offset = rest.isEmpty ? nil : try offset()
         if year > 0, take(" BC") { year = 1 - year }
         guard rest.isEmpty else { throw .form }
         guard hour < 24, minute < 60, second < 60, let midnight = Self.midnight(year, month, day) else { throw .unreal }
-        return midnight + Double(3_600 * hour + 60 * minute + second - offset) + fraction
+        let shown = midnight + Double(3_600 * hour + 60 * minute + second)
+        guard let offset else { return try moment(showing: shown, isDay: false) + fraction }
+        return shown - Double(offset) + fraction
+    }
+
+    /// The moment at which the zone's clocks show what those of Greenwich show at `shown`.
+    private func moment(showing shown: Date, isDay: Bool) throws(Fault) -> Date {
+        guard let zone else { throw .noZone }
+        let seconds = Int64(shown.timeIntervalSince1970)
+        let offsets = [zone(seconds - 86_400), zone(seconds + 86_400)]
+        let fitting = offsets.filter { zone(seconds - $0) == $0 }
+        guard isDay || Set(fitting).count == 1 else { throw .clockChange }
+        return shown - Double(fitting.first ?? offsets[0])
     }
 
     /// The zone's seconds east of Greenwich.
@@ -53,7 +78,7 @@ package struct DateText {
         let sign = take("+") ? 1 : take("-") ? -1 : 0
         guard sign != 0 else {
             // An abbreviation such as CST or IST names several zones.
-            if isNamed { return 0 } else { throw rest.allSatisfy { (65...90).contains($0) } ? .noZone : .form }
+            if isNamed { return 0 } else { throw rest.allSatisfy { (65...90).contains($0) } ? .abbreviation : .form }
         }
         let first = try digits(1...4)
         guard first.count != 3, let number = Int(first) else { throw .form }

@@ -31,6 +31,9 @@ struct ImportDecoder: Decoder, SingleValueDecodingContainer {
     let actorSystem: any Sendable
     var reading = Reading.strict
     var numbers = NumberText.Convention.likelyPoint
+    var zone: DateText.Zone?
+    /// Respells a text that is a UUID.
+    var spellUUID: ((String) -> String)?
     var audit = Audit()
     var codingPath: [any CodingKey] = []
     /// The start of the paths in ``Audit/unread``.
@@ -39,7 +42,7 @@ struct ImportDecoder: Decoder, SingleValueDecodingContainer {
 
     var userInfo: [CodingUserInfoKey: Any] { [.actorSystemKey: actorSystem] }
 
-    private func reading(_ json: StateJSON, _ reading: Reading) -> ImportDecoder {
+    func reading(_ json: StateJSON, _ reading: Reading) -> ImportDecoder {
         var other = self
         other.json = json
         other.reading = reading
@@ -77,7 +80,7 @@ struct ImportDecoder: Decoder, SingleValueDecodingContainer {
         } catch let fault as NumberText.Fault {
             throw mismatch(type, fault.reason)
         } catch let fault as DateText.Fault {
-            throw mismatch(type, fault.rawValue)
+            throw mismatch(type, fault.rawValue + (fault == .noZone ? ", or pass --time-zone" : ""))
         }
         var owned = self
         owned.owner = type
@@ -135,7 +138,9 @@ extension ImportDecoder {
         let special =
             (text.flatMap { Self.specials[$0] }) ?? spelled.flatMap { ["inf": .infinity, "-inf": -.infinity][$0] }
         switch type {
-        case is String.Type: return try need(text ?? (reading == .table ? literal : nil), "put it in quotes")
+        case is String.Type:
+            if let text, let spellUUID, UUID(uuidString: text) != nil { return spellUUID(text) }
+            return try need(text ?? (reading == .table ? literal : nil), "put it in quotes")
         case is Bool.Type:
             let flag =
                 reading == .strict ? literal.flatMap { Bool($0) } : spelled.flatMap { Self.flags[$0.lowercased()] }
@@ -147,7 +152,7 @@ extension ImportDecoder {
             if case .object(let parts) = json, parts.count == 1, let seconds = parts[Date.secondsKey] {
                 return Date(timeIntervalSinceReferenceDate: try reading(seconds, .strict).read(Double.self))
             }
-            return try DateText.date(need(decodeNil() ? nil : text, DateText.Fault.form.rawValue))
+            return try DateText.date(need(decodeNil() ? nil : text, DateText.Fault.form.rawValue), in: zone)
         case is Data.Type:
             return try need(
                 text.flatMap { Data(base64Encoded: $0) } ?? spelled.flatMap(Data.init(postgresBytes:)),

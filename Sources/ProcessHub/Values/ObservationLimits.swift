@@ -30,6 +30,9 @@ package enum ObservationLimits {
     static let slowNanoseconds = 200_000.0
     /// The processes whose calls are counted in one step. When the table is full, its quieter half is dropped.
     static let countedProcesses = 512
+    /// How often the node looks which `run()` is computing. For each `sampledBodies` of them, it waits as long again.
+    static let bodySample: Duration = .milliseconds(100)
+    static let sampledBodies = 4_096
     /// The length of the lists of busy processes and of queues.
     package static let ranked = 10
     /// The processes whose last failure is kept, and how many of them a report lists.
@@ -66,6 +69,8 @@ package enum ObservationLimits {
     /// `foldedEvents`.
     static let foldMilliseconds: Int64 = 5_000
     static let foldedEvents = 16
+    /// Larger arguments of a process are not shown.
+    static let argumentBytes = 4 << 10
     /// The processes whose timers are listed, and the entries of the store's index that are read to find them.
     package static let dueProcesses = 100
     static let dueTimerEntries = 4_000

@@ -25,7 +25,7 @@ package struct NodeReport: Codable, Sendable {
     package var events: [PastEvent]
     /// Some of the stalled processes. `failingCount` includes all of them.
     package var stalled: [ProcessStall]?
-    /// A sentence for each kind that has stored entities, and that no member runs.
+    /// A sentence for each new kind that is refused, because it may be a renamed type.
     package var orphans: [String]?
     /// By hub, the types of activity that the node has had work for.
     package var activities: [String: [ActivityLoad]]?
@@ -67,13 +67,19 @@ package struct FailingWork: Codable, Hashable, Sendable {
     /// The name of a ``Sort``, or of one that only a later release has.
     package let sort: String
     /// What fails, and its last error.
-    package let text: String
+    package private(set) var text: String
 
     package init(_ sort: Sort, of id: ProcessID, _ text: String) {
         hub = id.hub.rawValue
         self.id = id.child.rawValue
         self.sort = sort.rawValue
         self.text = text.capped(bytes: ObservationLimits.errorBytes)
+    }
+
+    package func with(text: String) -> FailingWork {
+        var work = self
+        work.text = text
+        return work
     }
 
     /// Selects what to show: one entry for each process and sort, and only a few of each sort, so that many failures of
@@ -143,7 +149,7 @@ package struct ProcessFailure: Codable, Hashable, Sendable {
     package var node: String
     package var error: String
     package var time: Int64
-    /// The number of consecutive failures.
+    /// The failure count. See ``RestartSettings``.
     package var count: Int
     /// When the next instance starts, if the process waits for that.
     package var retry: Int64?
@@ -156,7 +162,7 @@ package struct ProcessLoad: Codable, Hashable, Sendable {
     package var kind: String
     package var node: String
     package var callsPerSecond: Double
-    /// The seconds that its methods run in each second.
+    /// The seconds that its methods run, or its `run()` computes, in each second.
     package var busy: Double
     /// The calls that wait for their turn.
     package var waiting: Int
@@ -194,6 +200,7 @@ package struct PastEvent: Codable, Hashable, Sendable {
     package enum Sort: String, Sendable, CaseIterable {
         case joined, left, died, partitioned, reunited, deployed
         case started, restarted, recovered, moved, notMoved, ended, failed, trapped, quarantined, duplicated, edited
+        case gaveUp
     }
 
     /// The name of a ``Sort``, or of one that only a later release has.

@@ -10,7 +10,7 @@ internal import HubWire
 extension StateJSON {
     /// Encodes a value as a JSON tree. Unlike `JSONEncoder`, this sorts sets and keeps every digit of a date. So equal
     /// states have equal JSON, and an edit changes only what the operator has changed.
-    init(encoding value: some Encodable) throws {
+    package init(encoding value: some Encodable) throws {
         let root = TreeEncoder(depth: 0)
         try root.encode(value)
         self = root.json
@@ -107,8 +107,8 @@ private final class TreeEncoder: Encoder, SingleValueEncodingContainer {
     func encode(_ value: UInt128) { whole = .literal("\(value)") }
 
     func encode<Value: Encodable>(_ value: Value) throws {
-        guard depth <= Limits.editedDepth else {
-            throw HubError(.tooLarge, "the state is nested deeper than \(Limits.editedDepth)", outcome: .notExecuted)
+        guard StateJSON.allows(depth: depth) else {
+            throw HubError(.tooLarge, "the state is nested deeper than \(StackFloor.jsonDepth)", outcome: .notExecuted)
         }
         whole = Self.leaf(value)
         if whole != nil { return }

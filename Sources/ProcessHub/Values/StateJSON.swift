@@ -2,6 +2,7 @@
 
 internal import Foundation
 package import HubCore
+internal import HubWire
 
 /// A process's state as a JSON tree, which operators read and edit. Numbers stay text, so that no digit is lost on the
 /// way.
@@ -64,6 +65,9 @@ package enum StateJSON: Hashable, Sendable {
         return result + "\""
     }
 
+    /// Whether this thread can convert a value of that depth.
+    static func allows(depth: Int) -> Bool { depth <= Limits.jsonDepth.least || depth <= StackFloor.jsonDepth }
+
     static func fault(_ why: String) -> HubError { HubError(.undecodableArguments, why, outcome: .notExecuted) }
 
     /// The value at a path such as `items.0.count`.
@@ -80,7 +84,7 @@ package enum StateJSON: Hashable, Sendable {
     /// Replaces the value at a path. The last step may add a key, or remove one.
     mutating func set(_ path: String, to value: StateJSON?) throws(HubError) {
         let steps = path.isEmpty ? [] : path.components(separatedBy: ".")
-        guard steps.count <= Limits.editedDepth else { throw Self.fault("a path has too many steps") }
+        guard StateJSON.allows(depth: steps.count) else { throw Self.fault("a path has too many steps") }
         guard let changed = setting(steps[...], to: value) else { throw Self.fault("the state has no \(path)") }
         self = changed
     }
@@ -143,7 +147,9 @@ private struct Parser {
 
     mutating func value(depth: Int) throws(HubError) -> StateJSON {
         // Allow two more levels, because an HTTP request wraps the state in two objects.
-        guard depth <= Limits.editedDepth + 2 else { throw fault("it is nested deeper than \(Limits.editedDepth)") }
+        guard StateJSON.allows(depth: depth - 2) else {
+            throw fault("it is nested deeper than \(StackFloor.jsonDepth)")
+        }
         if take("[") {
             var values: [StateJSON] = []
             while !take("]") {

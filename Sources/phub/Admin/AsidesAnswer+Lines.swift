@@ -34,7 +34,6 @@ extension AsidesAnswer {
                 "a method that ran and threw was undone in an entity, but its outside effects may have happened")
         }
         if hasMoreDeadLetters == true { lines.append("there are more dead letters: raise --limit") }
-        if let deadLettersFault { lines.append("dead letters cannot be read: \(deadLettersFault.escaped)") }
         return lines
     }
 }

@@ -32,6 +32,7 @@ struct Survey: Hashable, Sendable, Codable {
         let zone: String?
         /// The node's label `version`.
         let version: String?
+        let labels: [String: String]
         let isCordoned: Bool
         /// Whether the node is being drained or has been, and keeps running.
         let isDraining: Bool
@@ -119,7 +120,8 @@ extension Survey.Row {
         process = own?.condition == .gone ? nil : own?.status.process
         hubs = person?.hubs ?? []
         zone = person?.zone
-        version = (said.map(\.member).first { [incarnation] in $0.incarnation == incarnation })?.labels["version"]
+        labels = (said.map(\.member).first { [incarnation] in $0.incarnation == incarnation })?.labels ?? [:]
+        version = labels["version"]
         isCordoned = person?.isCordoned == true
         isDraining = person?.service == "draining" && state == "serving"
         seenBy = speaking.filter { $0.view?.members.contains { $0.name == name } == true }.map(\.node).sorted()

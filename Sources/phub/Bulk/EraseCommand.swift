@@ -16,24 +16,19 @@ struct EraseCommand: AsyncParsableCommand {
             that has stopped, and is safe to repeat. Earlier backups keep the data. At a terminal, it asks first.
 
             To erase many entities, name their kind instead of an id, and add conditions: phub erase Ticket \
-            tenant=acme. The command shows their number and asks; a script must pass --yes. If some are left, it \
-            names them and fails. Repeat it with the same conditions to finish those, or after an interruption.
+            tenant=acme. That includes stopped entities whose history ends with a match. The command shows their \
+            number and asks; a script must pass --yes. If some are left, or may be, it names them and fails. \
+            Repeat it with the same conditions to finish those, or after an interruption.
             """)
 
     @OptionGroup var process: ProcessOptions
     @Argument(help: "After a kind: conditions as for `phub find`.") var conditions: [String] = []
     @Flag(help: "After a kind: allows erasing all of its entities.") var all = false
-    @Flag(help: "After a kind: also erases the stopped entities whose history ends with a match.") var stopped = false
     @Flag(help: "Gives up activities instead of waiting for them.") var cancelActivities = false
     @Flag(help: "Only shows what would be erased.") var dryRun = false
     @OptionGroup var confirmation: Confirmation
 
-    func validate() throws {
-        try BulkRun.check(conditions)
-        if stopped, !all, conditions.isEmpty {
-            throw ValidationError("--stopped needs a kind with a condition or --all")
-        }
-    }
+    func validate() throws { try BulkRun.check(conditions) }
 
     func run() async throws {
         do {
@@ -45,7 +40,7 @@ struct EraseCommand: AsyncParsableCommand {
 
     /// The options that are set. A node of 1.5 refuses each.
     private func options(isPreview: Bool) -> [String: String?] {
-        ["stopped": stopped, "cancelActivities": cancelActivities, "preview": isPreview].mapValues { $0 ? "true" : nil }
+        ["cancelActivities": cancelActivities, "preview": isPreview].mapValues { $0 ? "true" : nil }
     }
 
     private func eraseOne() async throws {
@@ -75,7 +70,7 @@ struct EraseCommand: AsyncParsableCommand {
         if !all, !hasEquality, living > 0, try await count(run).map({ $0 <= living }) == true {
             throw declined("the conditions may match every entity of \(kind.escaped); pass --all if you mean that")
         }
-        let subject = "\(matches) entities of \(kind)" + (stopped ? " (\(preview.result.details.stopped) stopped)" : "")
+        let subject = "\(matches) entities of \(kind)" + (matches > living ? " (\(matches - living) stopped)" : "")
         if matches > 0, confirmation.asks {
             try confirmation.ask(
                 "Erase \(subject) and all their data\(cancelActivities ? ", and cancel their activities" : "")?")
@@ -85,61 +80,49 @@ struct EraseCommand: AsyncParsableCommand {
         }
         // Without consent, it may only finish what earlier erasures have begun.
         let begins = matches > 0 || confirmation.yes
-        let (result, finished) = try await run.perform(advice: "repeat the erasure to finish it") {
+        let result = try await run.perform(advice: "repeat the erasure to finish it") {
             run.show("0 erased")
             let result = try await Bulk.run {
                 run.show("\($0.count) erased")
             } step: { cursor in
-                if preview.isOfEarlierRelease, !begins { return BulkPage() }
-                return try await step(after: cursor ?? (begins ? nil : preview.lastCursor), isPreview: false, run)
+                try await step(after: cursor ?? (begins ? nil : preview.lastCursor), isPreview: false, run)
             }
             try result.check("erased", outcome: .unknown)
             if !begins { try preview.result.check("erased", outcome: .notExecuted) }
-            guard preview.isOfEarlierRelease else { return (result, result.details.finished) }
-            return (result, (try await run.ask(.POST, "finish-erasing") as BulkPage).count)
+            return result
         }
-        warn(of: result, preview)
+        let (finished, others) = (result.details.finished, result.details.unfinished)
+        if others > 0 { BulkRun.tell("\(others) entities of other erasures are half erased; repeat those erasures") }
         if process.admin.json { return print(#"{"erased":\#(result.count),"finished":\#(finished)}"#) }
         print("\(result.count) erased" + (finished > 0 ? ", and \(finished) of an interrupted erasure finished" : ""))
     }
 
     private struct Preview {
         var result = BulkResult()
-        var keepsHistory = false
         /// Leads to the last step, which begins no erasure.
         var lastCursor: String?
-        var isOfEarlierRelease = false
     }
 
     /// Finds what would be erased, and with `--dry-run` prints the ids.
     private func preview(_ run: BulkRun) async throws -> Preview {
         var preview = Preview()
-        do {
-            preview.result = try await Bulk.run { cursor in
-                let page = try await step(after: cursor, isPreview: true, run)
-                for id in page.ids ?? [] where dryRun && !process.admin.json { print(id.escaped) }
-                (preview.keepsHistory, preview.lastCursor) = (page.keepsHistory == true, cursor)
-                return page
-            }
-        } catch let fault as AdminTarget.Fault where fault.lacksParameter && !dryRun && !stopped && !cancelActivities {
-            let answer: CountAnswer = try await run.ask(.GET, "count", where: conditions)
-            guard answer.unreadable == 0 else {
-                throw declined("\(answer.unreadable) states cannot be read, and may match; `phub top` names them")
-            }
-            preview.result.add(BulkPage(count: answer.count))
-            preview.isOfEarlierRelease = true
+        preview.result = try await Bulk.run { cursor in
+            let page = try await step(after: cursor, isPreview: true, run)
+            for id in page.ids ?? [] where dryRun && !process.admin.json { print(id.escaped) }
+            preview.lastCursor = cursor
+            return page
         }
         return preview
     }
 
     private func step(after cursor: String?, isPreview: Bool, _ run: BulkRun) async throws -> BulkPage {
-        let query = options(isPreview: isPreview).merging(["after": cursor, "all": "\(all)"]) { $1 }
+        // A node of 1.6 erases stopped entities only on request.
+        let query = options(isPreview: isPreview).merging(["after": cursor, "all": "\(all)", "stopped": "true"]) { $1 }
         return try await run.ask(.POST, "erase", query, where: conditions)
     }
 
     private func tell(_ preview: Preview, of kind: String) throws {
         let result = preview.result
-        warn(of: BulkResult(), preview)
         do { try result.check("would be erased", outcome: .notExecuted) } catch {
             throw AdminTarget.Fault(description: error.message, code: "\(error.code)")
         }
@@ -147,17 +130,6 @@ struct EraseCommand: AsyncParsableCommand {
         if process.admin.json { return print(#"{"matches":\#(count),"unfinished":\#(half)}"#) }
         let rest = half > 0 ? ", and up to \(half) of interrupted erasures finished" : ""
         print("nothing was changed; \(count) would be erased\(rest)")
-    }
-
-    private func warn(of result: BulkResult, _ preview: Preview) {
-        if preview.keepsHistory, !stopped {
-            BulkRun.tell(
-                "the kind keeps a history, so entities that have stopped keep their data; --stopped erases those too")
-        }
-        if result.details.unfinished > 0 {
-            BulkRun.tell(
-                "\(result.details.unfinished) entities of other erasures are half erased; repeat those erasures")
-        }
     }
 
     /// The number of all entities of the kind; `nil` if there are too many to count, as in a kind without an index.

@@ -61,6 +61,7 @@ struct NodesCommand: AsyncParsableCommand {
         if json { return [String(decoding: data, as: UTF8.self)] }
         let answer = try AdminClient.decode(NodesAnswer.self, from: data)
         return TopTable(nodes: answer.nodes, dead: answer.dead ?? [], style: style).lines
+            + answer.nodes.compactMap { NodesTable.line(of: $0.name, labels: $0.labels ?? [:]) }
     }
 
     private func lines(_ surveys: [Survey], _ style: TextStyle) throws -> [String] {
@@ -97,7 +98,14 @@ struct NodesTable {
             default: style.red(line)
             }
         }
-        return [style.bold("cluster \(survey.cluster)".escaped)] + rows + verdict
+        let labels = survey.rows.compactMap { Self.line(of: $0.name, labels: $0.labels) }
+        return [style.bold("cluster \(survey.cluster)".escaped)] + rows + labels + verdict
+    }
+
+    /// A node's labels, except for the version, which has a column. `nil` if there are no others.
+    static func line(of node: String, labels: [String: String]) -> String? {
+        let pairs = labels.filter { $0.key != "version" }.map { "\($0)=\($1)" }.sorted()
+        return pairs.isEmpty ? nil : "labels of \(node): \(pairs.joined(separator: ", "))".escaped
     }
 
     /// One node's row. `voices` is the number of nodes that report a list of members.

@@ -134,7 +134,7 @@ struct TroubleTable {
         return ["", style.red("\(grouped(Int64(count))) dead letter\(count == 1 ? "" : "s"): see `phub set-aside`")]
     }
 
-    /// Kinds with stored entities that no member runs. Each fix gets its own line, because a terminal cuts long ones
+    /// New kinds that may be renamed types. Each fix gets its own line, because a terminal cuts long ones
     /// off.
     private var orphans: [String] {
         (overview.orphans ?? []).flatMap { text -> [String] in

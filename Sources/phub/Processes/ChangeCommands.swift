@@ -94,11 +94,18 @@ struct StopCommand: AsyncParsableCommand {
 struct RestartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restart", abstract: "Restarts a process immediately, such as one that keeps failing.",
-        discussion: "Its state starts over, unless a store or a replica has it.")
+        discussion: "It keeps its state if its kind supports handover.")
 
     @OptionGroup var process: ProcessOptions
+    @Flag(help: "Discards what it has not saved, or had not saved when it failed. Without a store, that is everything.")
+    var fresh = false
 
-    func run() async throws { try await process.change(.POST, "restart", done: "runs again") }
+    func run() async throws {
+        var (path, query) = process.place("restart")
+        if fresh { query["fresh"] = "true" }
+        let answer = try await process.admin.client().ask(.POST, path, query: query, within: .seconds(30))
+        try process.admin.tell(answer) { (answer: ChangeAnswer) in answer.words(process.id, "runs again") }
+    }
 }
 
 struct MoveCommand: AsyncParsableCommand {
@@ -129,6 +136,7 @@ struct CallCommand: AsyncParsableCommand {
     @Option(help: "With --start: the arguments of the kind's initializer, a JSON object.") var startArguments: String?
     @Option(help: "With --start: the seconds without a call after which it sleeps.") var idle: Double?
     @Option(help: "An idempotency key: a call that is repeated with it takes effect once.") var key: String?
+    @Option(help: "With --key: when its first call was made, such as 2030-01-31T14:07:12Z.") var born: String?
 
     func validate() throws { _ = try body() }
 
@@ -143,6 +151,9 @@ struct CallCommand: AsyncParsableCommand {
         guard key.map({ (1...255).contains($0.utf8.count) && !$0.utf8.contains { $0 < 0x20 || $0 == 0x7F } }) ?? true
         else {
             throw ValidationError("--key: expected 1 to 255 bytes without control characters")
+        }
+        guard born.map({ key != nil && (try? DateText.date($0)) != nil }) ?? true else {
+            throw ValidationError("--born: expected --key, and a time such as 2030-01-31T14:07:12Z")
         }
         guard idle?.isFinite ?? true else { throw ValidationError("--idle: expected a number of seconds") }
         var body: [String: JSONValue] = ["method": .string(method)]
@@ -165,8 +176,8 @@ struct CallCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let data = try await process.ask(
-            .POST, "call", body: try body(), headers: key.map { ["Idempotency-Key": "\"\($0)\""] } ?? [:])
+        let headers = ["Idempotency-Key": key.map { "\"\($0)\"" }, "Idempotency-Key-Born": born]
+        let data = try await process.ask(.POST, "call", body: try body(), headers: headers.compactMapValues(\.self))
         if process.admin.json { return Screen.print(data) }
         let result = try AdminClient.decode([String: JSONValue].self, from: data)["result"] ?? .null
         if result != .null { print(result.line.escaped) }

@@ -16,7 +16,7 @@ struct FindCommand: AsyncParsableCommand {
     @Argument(help: "Each a field, one of = != < <= > >= or ~ for contains, and a value.") var conditions: [String] = []
     @Option(help: "The field to sort by, instead of the key.") var sort: String?
     @Flag(help: "The largest value first.") var descending = false
-    @Option(help: "How many to show, 1 to 1000.") var limit = Limits.queryPage.standard
+    @Option(help: "Shows a page of this many, 1 to 1000. Default: all, or it fails.") var limit: Int?
     @Option(help: "Where to go on, as the previous page has said.") var after: String?
     @Flag(help: "Show their states too.") var states = false
     @Flag(help: "Only count them.") var count = false
@@ -25,18 +25,31 @@ struct FindCommand: AsyncParsableCommand {
 
     func run() async throws {
         let page = [
-            "sort": sort, "order": descending ? "descending" : nil, "limit": "\(limit)", "after": after,
+            "sort": sort, "order": descending ? "descending" : nil, "limit": limit?.description, "after": after,
             "states": states ? "true" : nil,
         ]
         let data = try await admin.client().ask(
             .GET, ["v1", "entities"] + (count ? ["count"] : []),
             query: ["kind": kind, "hub": hub].merging(count ? [:] : page) { own, _ in own },
             repeated: conditions.map { ("where", $0) })
-        if admin.json { return Screen.print(data) }
-        guard count else { return show(try AdminClient.decode(EntitiesAnswer<JSONValue>.self, from: data)) }
-        let answer = try AdminClient.decode(CountAnswer.self, from: data)
-        print(answer.count)
-        tell(unreadable: answer.unreadable)
+        let rest = try AdminClient.decode(Rest.self, from: data)
+        if admin.json {
+            Screen.print(data)
+        } else if count {
+            print(try AdminClient.decode(CountAnswer.self, from: data).count)
+        } else {
+            show(try AdminClient.decode(EntitiesAnswer<JSONValue>.self, from: data))
+        }
+        if rest.unreadable > 0 { throw skipped("\(rest.unreadable) left out, because their states cannot be read") }
+        if rest.next != nil, limit == nil, after == nil {
+            throw skipped("this node runs an earlier release, and shows one page")
+        }
+    }
+
+    /// What an answer lacks.
+    private struct Rest: Decodable {
+        let unreadable: Int
+        let next: String?
     }
 
     private func show(_ answer: EntitiesAnswer<JSONValue>) {
@@ -49,11 +62,6 @@ struct FindCommand: AsyncParsableCommand {
         let lines = aligned(([header] + rows).map { $0.map(\.escaped) })
             .map { String($0.reversed().drop { $0 == " " }.reversed()) }
         print(rows.isEmpty ? "no matching entities" : lines.joined(separator: "\n"))
-        tell(unreadable: answer.unreadable)
         if let next = answer.next { print("continue with --after \(next.escaped)") }
-    }
-
-    private func tell(unreadable: Int) {
-        if unreadable > 0 { print("\(unreadable) left out, because their states cannot be read") }
     }
 }

@@ -28,8 +28,12 @@ struct ProcessesCommand: AsyncParsableCommand {
             "search": search,
         ]
         let data = try await admin.client().ask(.GET, ["v1", "processes"], query: query)
-        if admin.json { return Screen.print(data) }
         let answer = try AdminClient.decode(ProcessesAnswer.self, from: data)
+        if admin.json { Screen.print(data) } else { show(answer) }
+        if let node = answer.silent { throw skipped("node \(node) does not answer, so its entities may be missing") }
+    }
+
+    private func show(_ answer: ProcessesAnswer) {
         guard !answer.processes.isEmpty else {
             if let next = answer.next { return print("none so far; continue with --after \(next.escaped)") }
             let isWhole = [kind, node, tag, state, hub, after, search].allSatisfy { $0 == nil }
@@ -64,7 +68,10 @@ struct ProcessTable {
     }
 
     private func cells(_ process: ShownProcess) -> [String] {
-        let state = process.failures > 0 ? "\(process.state.rawValue) (\(process.failures))" : process.state.rawValue
+        let word =
+            process.isQuarantined == true
+            ? "quarantined" : process.hasGivenUp == true ? "gave up" : process.state.rawValue
+        let state = process.failures > 0 ? "\(word) (\(process.failures))" : word
         let metadata = process.metadata.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.line)" }
         return [
             process.id, process.kind, process.node ?? "-", state, process.hub, process.tags.joined(separator: ","),

@@ -45,7 +45,7 @@ extension ChangeAnswer {
                 ? "the backfill \(name) is halted, and keeps its place; `phub jobs \(name) --resume` lets it go on"
                 : "the backfill \(name) has made all its calls already, and does not run again"
         }
-        let loss = startsOver == true ? "; its state starts over, because no store or replica has it" : ""
+        let loss = startsOver == true ? "; its state starts over, because nothing has kept it" : ""
         return "\(id) \(done)\(process?.node.map { " on \($0)" } ?? "")\(loss)"
     }
 }
@@ -72,6 +72,15 @@ extension Screen {
     /// text, so a terminal gets escapes for them.
     static func print(_ line: Data) {
         let line = printsToTerminal ? Data(String(decoding: line, as: UTF8.self).escapedAsJSON.utf8) : line
-        try? FileHandle.standardOutput.write(contentsOf: line + Data("\n".utf8))
+        do { try FileHandle.standardOutput.write(contentsOf: line + Data("\n".utf8)) } catch { failToPrint() }
     }
+
+    /// Ends the program, because a script must not take output that is cut off for all of it.
+    static func failToPrint() -> Never { exit(skipped("standard output cannot be written").rawValue) }
+}
+
+/// Says on standard error which part of its work a command has left undone, and returns the error that ends it.
+func skipped(_ part: String) -> ExitCode {
+    try? FileHandle.standardError.write(contentsOf: Data("\(part.escaped)\n".utf8))
+    return .failure
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
 
@@ -8,6 +9,9 @@ extension ShownProcess {
     /// What `phub lookup` prints below the table.
     var details: [String] {
         var lines = [trouble()].compactMap(\.self)
+        if let text = try? arguments.map(JSONEncoder.admin.encode) {
+            lines.append("arguments: " + String(decoding: text, as: UTF8.self))
+        }
         if let replicas, replicas.count > 1 {
             lines.append("replicas: " + replicas.map { "\($0.node) (\($0.role))" }.joined(separator: ", "))
         }

@@ -29,6 +29,7 @@ struct WatchCommand: AsyncParsableCommand {
             /// The id of the last event, after which a new connection resumes.
             var cursor: String?
             var hasEnded = false
+            var hasSkipped = false
             /// Whether the current connection has brought anything.
             var isHeard = false
         }
@@ -55,6 +56,7 @@ struct WatchCommand: AsyncParsableCommand {
                 defer { state.isHeard = false; state.fields = [:] }
                 return (state.hasEnded, state.isHeard)
             }
+            if hasEnded, reader.state.withLock(\.hasSkipped) { throw ExitCode.failure }
             if hasEnded { return }
             if isHeard { lastHeard = .now }
             // Give up at once if no connection has ever worked.
@@ -87,7 +89,8 @@ struct WatchCommand: AsyncParsableCommand {
             Screen.print(Data((process.admin.json ? #"{"\#(sort)":\#(data)}"# : "\(sort) \(data.escaped)").utf8))
         case "error": throw AdminClient.fault(.init(status: 200, body: Data(#"{"error":\#(data)}"#.utf8)))
         case "skipped":
-            try? FileHandle.standardError.write(contentsOf: Data("skipped an event: \(data.escaped)\n".utf8))
+            _ = skipped("skipped an event: \(data)")
+            reader.state.withLock { $0.hasSkipped = true }
         default: break
         }
     }

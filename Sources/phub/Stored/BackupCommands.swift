@@ -58,7 +58,11 @@ struct RestoreCommand: AsyncParsableCommand {
     @Flag(help: "Leaves processes that exist as they are. Use it to go on after an interruption.") var keepExisting =
         false
     @Flag(help: "With --overwrite: also stops the processes that the backup lacks.") var removeOthers = false
-    @Flag(help: "Allows --id or --keep-existing in a hub with transactions, which can leave half of one.") var force =
+    @Flag(
+        help: """
+            Allows --id or --keep-existing in a hub with transactions, which can leave half of one. Lets --overwrite lose \
+            the states that it has no room to set aside.
+            """) var force =
         false
     @Flag(help: "Gives up an unfinished restore and lets callers in. Nothing is undone.") var cancel = false
     @OptionGroup var admin: AdminOptions
@@ -96,15 +100,18 @@ struct RestoreCommand: AsyncParsableCommand {
 
     /// Prints what the restore would change, and writes nothing.
     ///
-    /// - Returns: whether the restore would be accepted.
+    /// - Returns: whether the restore would be accepted, and would set aside every state that it replaces.
     private func preview(_ source: RestoreSource, _ site: RemoteHubs, _ options: RestoreOptions) async throws -> Bool {
         struct Line: Encodable {
             let hub: String
             let process: RestoreChange
         }
         var counts: [RestoreChange.Action: Int] = [:]
+        var (lacksRoom, losesStates) = (false, false)
         try await Backup.preview(hub.map { HubID($0) }, from: source, into: site, options) { hub, change in
             counts[change.action, default: 0] += 1
+            if change.lacksRoom, !options.force { lacksRoom = true }
+            if change.isLost, !change.isUnreadable, !options.force { losesStates = true }
             if admin.json {
                 return Screen.print(try JSONLine.bytes(Line(hub: hub.rawValue, process: change)).dropLast())
             }
@@ -114,15 +121,16 @@ struct RestoreCommand: AsyncParsableCommand {
             let sums = RestoreChange.Action.allCases.compactMap { action in counts[action].map { "\(action) \($0)" } }
             print("nothing was written; \(sums.isEmpty ? "there are no processes" : sums.joined(separator: ", "))")
             if counts[.refuse] != nil { print("the restore would fail: pass --keep-existing or --overwrite") }
+            if lacksRoom { print("the restore would fail: make room, or pass --force to lose those states") }
         }
-        return counts[.refuse] == nil
+        return counts[.refuse] == nil && !lacksRoom && !losesStates
     }
 
     private func tell(_ end: BackupProgress) throws {
         if admin.json {
             var counts = [
                 "givenUpSends": end.givenUpSends, "statesSetAside": end.statesSetAside, "statesLost": end.statesLost,
-                "expired": end.expired, "withLaterKeys": end.withLaterKeys,
+                "expired": end.expired,
             ]
             .filter { $0.value > 0 }
             counts["processes"] = end.processes
@@ -163,7 +171,7 @@ struct RestoreCommand: AsyncParsableCommand {
                         hub.map { HubID($0) }, from: source, into: site, options, progress: progress)
                 }
                 try tell(end)
-                return true
+                return end.readableStatesLost == 0 || options.force
             } catch let error as HubError where error.code == .alreadyStarted {
                 let advice = "Nothing was written; pass --keep-existing or --overwrite"
                 throw AdminTarget.Fault(description: "\(error.message.escaped). \(advice)")
@@ -195,7 +203,7 @@ extension RestoreChange {
         ]
         for case (let name, let count?) in lost where count > 0 { details.append("\(name) that it loses: \(count)") }
         if hasExpired == true { details.append("it has expired since the backup, and will be removed again") }
-        if keepsLaterKeys == true { details.append("it may keep its later idempotency keys, unless you overwrite") }
+        if dropsLaterKeys == true { details.append("it has stopped since, and loses its later idempotency keys") }
         if isLost {
             details.append("its state cannot be set aside: \(isUnreadable ? "it is unreadable" : "there is no room")")
         }

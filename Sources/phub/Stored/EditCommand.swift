@@ -111,7 +111,7 @@ struct EditCommand: AsyncParsableCommand {
         guard let handle = path == "-" ? .standardInput : FileHandle(forReadingAtPath: path),
             let data = try? handle.readToEnd()
         else { throw fault("it is missing, empty or unreadable") }
-        guard let text = ThisProgram.text(ofSaved: data) else { throw fault("it is neither UTF-8 nor UTF-16") }
+        guard let text = TextDecoder.text(of: data) else { throw fault("it is neither UTF-8 nor UTF-16") }
         let json: StateJSON
         do { json = try StateJSON(parsing: text.utf8) } catch { throw fault(error.message) }
         guard case .object(let fields) = json, fields["revision"] != nil else {

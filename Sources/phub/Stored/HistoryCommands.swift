@@ -116,7 +116,8 @@ struct RevertCommand: AsyncParsableCommand {
             For example: phub revert --kind Player --release 42 --property gold
 
             Without --property, it takes whole states back. It skips and lists the entities in which the value has \
-            changed again, or comes from an operator's edit or import. It shows the differences and asks; a script must pass --yes. It is safe to repeat.
+            changed again, or comes from an operator's edit or import, and then exits with 1. It shows the differences \
+            and asks; a script must pass --yes. It is safe to repeat.
             """)
 
     @OptionGroup var changes: ChangeOptions
@@ -136,7 +137,9 @@ struct RevertCommand: AsyncParsableCommand {
             if dryRun || count == 0 {
                 let sums = "to revert: \(count), to skip: \(preview.entities.count - count)"
                 if isJSON { try changes.printJSON(preview) } else { print("nothing was changed; \(sums)") }
-                if preview.entities.contains(where: { $0.failed != nil }) { throw ExitCode.failure }
+                if preview.entities.contains(where: { $0.failed != nil || $0.skipped != nil }) {
+                    throw ExitCode.failure
+                }
                 return
             }
             guard confirmation.asks else {
@@ -152,7 +155,7 @@ struct RevertCommand: AsyncParsableCommand {
         } else {
             print("reverted: \(result.entities.count - skipped - failed), skipped: \(skipped), failed: \(failed)")
         }
-        if failed > 0 { throw ExitCode.failure }
+        if failed + skipped > 0 { throw ExitCode.failure }
     }
 
     /// Runs or previews the revert page by page, and returns all entities. If `shows`, it prints each one.

@@ -24,7 +24,8 @@ struct SetAsideCommand: ParsableCommand {
         commandName: "set-aside",
         abstract: "Lists and settles dead letters, stuck sends, and states that lost a fork or were replaced.",
         subcommands: [
-            List.self, Show.self, Keep.self, Retry.self, GiveUp.self, Discard.self, DiscardReplaced.self, Page.self,
+            List.self, Show.self, Keep.self, Retry.self, GiveUp.self, Discard.self, DiscardForked.self,
+            DiscardReplaced.self, Page.self,
         ],
         defaultSubcommand: List.self)
 
@@ -51,8 +52,13 @@ struct SetAsideCommand: ParsableCommand {
         func run() async throws {
             let query = ["hub": hub, "limit": limit?.description, "stuckSeconds": stuckSeconds?.description]
             let data = try await admin.client().ask(.GET, ["v1", "set-aside"], query: query)
-            if admin.json { return Screen.print(data) }
-            for line in try AdminClient.decode(AsidesAnswer.self, from: data).lines { print(line) }
+            let answer = try AdminClient.decode(AsidesAnswer.self, from: data)
+            if admin.json { Screen.print(data) } else { for line in answer.lines { print(line) } }
+            if let fault = answer.deadLettersFault { throw skipped("dead letters cannot be read: \(fault)") }
+            if let node = answer.silent {
+                throw skipped("node \(node) does not answer, so its stuck sends are missing")
+            }
+            if answer.hasMoreDeadLetters == true, limit == nil { throw ExitCode.failure }
         }
     }
 
@@ -110,6 +116,21 @@ struct SetAsideCommand: ParsableCommand {
         }
     }
 
+    struct DiscardForked: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Deletes all states that have lost a fork.")
+        @Option(help: "Only those of this hub.") var hub: String?
+        @Option(help: "Only those of this kind.") var kind: String?
+        @OptionGroup var confirmation: Confirmation
+        @OptionGroup var admin: AdminOptions
+
+        func run() async throws {
+            if confirmation.asks { try confirmation.ask("They may have calls that no other state has. Delete them?") }
+            let data = try await admin.client().ask(
+                .DELETE, ["v1", "forked-states"], query: ["hub": hub, "kind": kind], within: .seconds(600))
+            try admin.tell(data) { (answer: DiscardAnswer) in "forked states discarded: \(answer.states)" }
+        }
+    }
+
     struct DiscardReplaced: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Deletes all states that edits and restores have replaced.")
@@ -139,7 +160,11 @@ extension AdminOptions {
     fileprivate func printState(_ data: Data) throws {
         if json { return Screen.print(data) }
         // Unlike `JSONValue`, this keeps integers above `Int64.max`.
-        guard let answer = try JSONSerialization.jsonObject(with: data) as? [String: Any] else {
+        guard let answer = try? JSONSerialization.jsonObject(with: data) as? [String: Any] else {
+            // The answer may only be too deep for Foundation.
+            if case .object(let answer)? = try? StateJSON(parsing: data), let state = answer["state"] {
+                return Screen.print(Data(state.indentedText.utf8))
+            }
             throw AdminTarget.Fault(description: "this version of phub cannot decode the node's response")
         }
         Screen.print(

@@ -66,7 +66,7 @@ struct Duel {
         settings.kinds = [Self.child.kind: policy]
         settings.store = [.none, .local, .shared][Int(seed % 3)]
         if settings.store == .none { settings.redundancy = .replicated(2 + below(2)) }
-        settings.forbidsUncleanFailover = true
+        settings.waitsForCopies = true
         settings.storeReadsInWrites = seed % 6 == 5
         settings.storeWritesInOrder = seed % 12 == 11 || seed % 12 == 2
         settings.kinds[Self.child.kind]?.mayBeBlank = settings.storeWritesInOrder

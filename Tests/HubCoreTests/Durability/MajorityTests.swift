@@ -24,21 +24,22 @@ struct MajorityTests {
         private(set) var told: [WriteCount] = []
         /// What the members say in their greetings.
         var counts: [WriteCount] = []
+        var shares: [NodeName: RosterNews.Share] = [:]
         private var turns: UInt64 = 0
 
         init(
             store: DurabilitySettings.Store = .none, kinds: [ProcessKind] = ["k"], size: Int = 3,
-            stored: StoredDurability? = nil, waits: Bool = true
+            stored: StoredDurability? = nil, waits: Bool = true, seesMembers: Bool = true
         ) {
             var (settings, policy) = (DurabilitySettings(), CopyPolicy())
             (policy.hasState, policy.isSynchronous, settings.margin) = (true, true, .seconds(5))
             (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
-            settings.forbidsUncleanFailover = store == .local && size > 1 && waits
+            settings.waitsForCopies = size > 1 && waits
             machine = DurabilityMachine(node: "s", seed: stored == nil ? 1 : 2, settings: settings) { _ in nil }
             self.kinds = kinds
             if let stored { tell(.recalled(stored)) }
             tell(.sizeChanged(size))
-            see(["a": 1, "b": 2])
+            if seesMembers { see(["a": 1, "b": 2]) }
         }
 
         /// - Parameter others: their incarnations.
@@ -54,6 +55,7 @@ struct MajorityTests {
             for replicaStore in replicaStores where others[replicaStore.name] != nil {
                 var news = RosterNews(own: replicaStore, era: .zero, replicaStores: replicaStores, retired: [])
                 news.writeCounts = counts
+                news.share = shares[replicaStore.name] ?? .complete
                 tell(.received(.keeps(kinds, asks: false, roster: news), from: replicaStore.name))
             }
         }
@@ -67,6 +69,13 @@ struct MajorityTests {
             tell(.replyWaits(1, turns, changed: turns))
             wait(.seconds(7))
             return acknowledged == turns
+        }
+
+        /// - Returns: whether a process could start. A minute passes.
+        func wakes() -> Bool {
+            tell(.recoveryAsked(Ticket(recoveries.count + 1), Newcomer.activating))
+            wait(.seconds(60))
+            return if case .run? = recoveries.last { true } else { false }
         }
 
         func wait(_ time: Duration) {
@@ -166,17 +175,16 @@ struct MajorityTests {
         #expect(host.call())
     }
 
-    @Test("a state that only a silent node can have is waited for like a directory")
+    @Test("a state that only a silent node can have is waited for, until that node is back without it")
     func silentReplica() {
         let host = Host()
         host.see(["a": 1], gone: .silent)
         host.replicaStores[0].id = 3
         host.see(["a": 3])
-        for ticket in 1...2 as ClosedRange<Ticket> {
-            host.tell(.recoveryAsked(ticket, Newcomer.activating))
-            host.wait(host.machine.settings.formerMembersTime)
-        }
-        #expect(host.recoveries.map { if case .run = $0 { true } else { false } } == [false, true])
+        #expect(!host.wakes() && !host.wakes())
+        host.replicaStores[1].id = 4
+        host.see(["a": 3, "b": 4])
+        #expect(host.wakes())
     }
 
     @Test("a new process waits for a silent node that may have the only state of its id")
@@ -187,7 +195,9 @@ struct MajorityTests {
         host.see(["a": 3])
         host.begin()
         #expect(!host.call())
-        host.wait(host.machine.settings.formerMembersTime)
+        host.wait(.seconds(600))
+        #expect(!host.call())
+        host.tell(.missingGivenUp)
         #expect(host.call())
     }
 
@@ -208,20 +218,51 @@ struct MajorityTests {
     }
 
     @Test(
-        "no reply leaves with one saved copy, and one that does counts as an unclean failover",
+        "a reply leaves with one saved copy only under divergence, and then counts as an unclean failover",
         arguments: [true, false])
-    func oneSavedCopy(waitsForMissingMembers waits: Bool) {
+    func oneSavedCopy(waits: Bool) {
         let host = Host(store: .local, waits: waits)
         host.begin()
         #expect(host.call() && host.uncleanFailovers == 0)
         host.fullDisks = ["a", "b"]
         let isAnswered = host.call()
         #expect((host.uncleanFailovers > 0) == isAnswered)
-        withKnownIssue("a holder that could not write counts as having acknowledged") {
-            #expect(!isAnswered)
-        } when: {
-            !waits
-        }
+        #expect(isAnswered == !waits)
+        host.fullDisks = ["a"]
+        #expect(host.call() && host.machine.streams[1]?.lineage?.id.copies == 2)
+    }
+
+    @Test(
+        "directories that had handed their states over wait for the one that went on alone",
+        arguments: [RosterNews.Share.behind, .complete])
+    func lastNode(shareOfOther: RosterNews.Share) throws {
+        let first = Host(store: .local)
+        first.begin()
+        #expect(first.call())
+        var disk = first.disk
+        let own = try #require(disk.roster?.news.own.id)
+        disk.roster?.news.replaced = [own]
+        let host = Host(store: .local, stored: disk, seesMembers: false)
+        host.shares = ["a": shareOfOther]
+        host.see(["a": 1])
+        #expect([host.wakes(), host.wakes()] == [shareOfOther == .complete, shareOfOther == .complete])
+        host.see(["a": 1, "b": 2])
+        #expect(host.wakes())
+    }
+
+    @Test("one of two directories does not go on after a restart, until an operator gives up the other")
+    func oneOfTwo() {
+        let first = Host(store: .local, size: 2, seesMembers: false)
+        first.replicaStores.removeLast()
+        first.see(["a": 1])
+        first.begin()
+        #expect(first.call())
+        let host = Host(store: .local, stored: first.disk, seesMembers: false)
+        host.tell(.sizeChanged(1))
+        host.see([:])
+        #expect(!host.wakes() && !host.wakes())
+        host.tell(.missingGivenUp)
+        #expect(host.wakes())
     }
 
     @Test("a process whose replicas cannot read their directories sleeps late, and a repair follows")

@@ -80,8 +80,6 @@ struct ReaderLookupTests {
         node.silent = []
         let waking = Activating(Newcomer.activating.child, under: state(0, epoch: 3).epoch)
         guard case .run(let woken, _, _)? = answer(to: .recoveryAsked(3, waking)) else { throw CancellationError() }
-        withKnownIssue("the repair's copy counts as if the process had saved it") {
-            #expect(!isShownAfterRepair || woken?.epoch == unanswered.epoch)
-        }
+        #expect(!isShownAfterRepair && woken?.epoch == later.epoch)
     }
 }

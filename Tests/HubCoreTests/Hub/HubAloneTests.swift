@@ -173,7 +173,7 @@ struct HubAloneTests {
         let cluster = cluster()
         cluster.start([Child(id: "c", kind: "crash"), Child(id: "good", kind: "ok")], on: "a")
         cluster.run(.seconds(20))
-        #expect(cluster["a"].notes.contains(.quarantined("c", failures: 10)))
+        #expect(cluster["a"].notes.contains(.keepsFailing("c", failures: 10)))
         #expect(cluster.runsOnceEverywhere(["good"]))
         let before = cluster["a"].activated.keys.filter { $0.child == "c" }.count
         #expect((8...12).contains(before))
@@ -185,6 +185,16 @@ struct HubAloneTests {
         cluster.run(.seconds(1))
         #expect(cluster["a"].activated.keys.filter { $0.child == "c" }.count > after)
         #expect(cluster.faults == [])
+    }
+
+    @Test("a long backoff is no stall")
+    func backoff() {
+        var settings = HubSettings()
+        (settings.restarts.shortestWait, settings.restarts.longestWait) = (.seconds(600), .seconds(600))
+        let cluster = cluster(settings)
+        cluster.start([Child(id: "c", kind: "crash")], on: "a")
+        cluster.run(.seconds(20))
+        #expect(cluster["a"].failures["c"] == 2 && cluster["a"].machine.stalledChildren(at: .distantFuture) == [])
     }
 
     @Test("a child that asks to stop is stopped regardless of its restart policy", arguments: RestartPolicy.allCases)

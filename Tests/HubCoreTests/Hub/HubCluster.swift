@@ -94,6 +94,9 @@ final class HubCluster {
     var owners: [ChildID: Route]?
     /// The kind `client` cannot be made meanwhile.
     var isOutage = false
+    /// Instances fail right after they began if they are on these nodes, or of these children.
+    var failingNodes: Set<NodeName> = []
+    var failingChildren: Set<ChildID> = []
     /// The nodes whose release cannot decode the states that move to them.
     var refusingStates: Set<NodeName> = []
     /// The children that passivate when they are asked to.
@@ -275,7 +278,11 @@ final class HubCluster {
         }
         switch event {
         case .instancesStarted(let all, _):
-            for instance in all where node.instances[instance] != .ending { node.instances[instance] = .running }
+            for instance in all where node.instances[instance] != .ending {
+                node.instances[instance] = .running
+                guard failingNodes.contains(node.name) || failingChildren.contains(instance.child) else { continue }
+                post(.instanceEnded(instance, .failed("offline")), to: node.name, after: 100_000)
+            }
         case .instancesMade(let all): for instance in all { node.instances[instance] = .hidden }
         case .instanceFailed(let instance, _), .instanceEnded(let instance, _), .instanceSlept(let instance),
             .stopEnded(let instance, _, _):
@@ -449,7 +456,9 @@ final class HubCluster {
         let mailbox = MailboxCopy(epoch: instance.epoch, version: UInt64(count), since: instance.epoch)
         var state = HandedState(bytes: Array(repeating: 1, count: count), mailbox: mailbox)
         state.isDuplicate = isDuplicate
-        post(.instanceSealed(instance, state), to: node.name, after: 50_000)
+        post(
+            isDuplicate ? .instanceSealed(instance, state) : .stateKept(instance, state, "cart"), to: node.name,
+            after: 50_000)
     }
 
     /// A call that is answered: wherever the child serves, of several the last activation.

@@ -46,4 +46,40 @@ struct HubSetupTests {
         #expect(kinds["cart"]?.isSynchronous == false && kinds["cart"]?.interval == .seconds(1))
         #expect(kinds["plain"]?.hasState == false)
     }
+
+    @Test("a pace that a kind has chosen beats a default")
+    func chosenPace() {
+        var setup = recommended
+        setup.kinds["cart"]?.replication = HubSetup.Pace(interval: .seconds(1), isSynchronous: false)
+        setup.kinds["cart"]?.saving?.isDefault = true
+        #expect(setup.settings().durability.kinds["cart"]?.interval == .seconds(1))
+    }
+
+    @Test(
+        "a hub needs a majority by default if it copies states and has no shared store",
+        arguments: [DurabilitySettings.Store.none, .local, .shared], [1, 2])
+    func defaultPartition(store: DurabilitySettings.Store, copies: Int) {
+        var setup = recommended
+        setup.kinds["cart"]?.replication = .synchronous
+        (setup.chosenPartition, setup.store, setup.redundancy) = (nil, store, .replicated(copies))
+        let isCopied = store == .local || (store == .none && copies == 2)
+        let (hub, durability) = setup.settings()
+        #expect(
+            [hub.partition is MajorityQuorum, hub.doubtsEmptyStart, durability.waitsForCopies].allSatisfy {
+                $0 == isCopied
+            })
+        var sized = setup
+        sized.partition = .majority(initialSize: 1)
+        #expect(!sized.settings().hub.doubtsEmptyStart)
+        setup.kinds["cart"] = nil
+        #expect(setup.partition is Divergence)
+    }
+
+    @Test("by default, a dynamic quorum lets neither half of an even split serve")
+    func evenSplit() {
+        let members = ["a", "b"].map { Member(name: $0, incarnation: Incarnation(rawValue: 1)) }
+        let lost = ["c", "d"].map { ClusterView.Loss(name: $0, age: .zero) }
+        #expect(!DynamicQuorum().hasQuorum(in: ClusterView(node: "a", members: members, size: 4, lost: lost)))
+        #expect(DynamicQuorum.dynamicQuorum() == DynamicQuorum())
+    }
 }

@@ -15,8 +15,8 @@ struct HubTrapTests {
     init() {
         for name in ["a", "b", "c"] as [NodeName] { cluster.boot(name) }
         cluster.view(of: ["a", "b", "c"])
-        cluster.start([Child(id: "x", kind: "ok")], on: "a")
-        cluster.run { cluster.runsOnceEverywhere(["x"]) }
+        let start = cluster.start([Child(id: "x", kind: "ok")], on: "a")
+        cluster.run { cluster.finished[start] != nil && cluster.runsOnceEverywhere(["x"]) }
     }
 
     /// The instance of `x` traps. Its node stays, which the machines cannot tell from one that is slow to leave.
@@ -120,6 +120,28 @@ struct HubTrapTests {
         cluster.run(.seconds(15))
         #expect(cluster["b"].husks == [stateOnly] && cluster["b"].instances[stateOnly] == nil)
         #expect(cluster.counts(of: "x") == [1] && cluster.faults.isEmpty)
+    }
+
+    @Test("a kind is quarantined at the threshold of the node that trapped, and runs again", arguments: [1, 3, 5])
+    func kind(threshold: Int) {
+        cluster.settings.restarts.quarantineAfter = threshold
+        cluster.boot("d")
+        cluster.view(of: ["a", "b", "c", "d"])
+        for number in 1...threshold {
+            #expect(cluster.live.allSatisfy { penalty(on: $0.name) == nil })
+            cluster.post(.traps(.trapped(ChildID("y\(number)"), "ok", TrapSite(.serving, "m()"))), to: "d")
+            cluster.run(.seconds(1))
+        }
+        cluster.run(.seconds(13))
+        #expect(cluster.live.allSatisfy { penalty(on: $0.name) == .kind })
+        var last: TrapNews?
+        cluster.censor = { message in
+            if case .traps(let news) = message { last = news }
+            return message
+        }
+        cluster.run(.seconds(2))
+        #expect(cluster.live.allSatisfy { penalty(on: $0.name) == nil } && cluster.runsOnceEverywhere(["x"]))
+        #expect(last?.traps.allSatisfy(\.isForgivenForKind) == true, "a node of 1.6 learns of the end in this way")
     }
 
     @Test("a child that was stopped starts with a clean record")

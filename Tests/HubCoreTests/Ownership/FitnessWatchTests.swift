@@ -51,12 +51,16 @@ private final class Fleet {
     subscript(name: NodeName) -> Node { nodes[name].unsafelyUnwrapped }
     var unfit: [NodeName] { nodes.filter { $1.watch.misconfiguration != nil }.keys.sorted() }
 
-    func join(_ names: NodeName..., to database: Database?, ahead: Int64 = 0, setting: String = "a: 1") {
+    func join(
+        _ names: NodeName..., to database: Database?, ahead: Int64 = 0, setting: String = "a: 1",
+        hostsAlone: Bool = false
+    ) {
         for name in names {
             var settings = FitnessSettings()
             (settings.sharesStore, settings.clockTolerance, settings.shared) = (
                 database != nil, .seconds(30), [setting]
             )
+            settings.hostsAlone = hostsAlone
             runs += 1
             nodes[name] = Node(FitnessWatch(node: name, bootID: runs, settings), database, ahead: ahead)
             self[name].watch.mayHost = true
@@ -82,6 +86,7 @@ private final class Fleet {
     private func showMembers() {
         for name in nodes.keys.sorted() {
             let others = nodes.filter { $0.key != name }.mapValues { _ in Incarnation(rawValue: 1) }
+            self[name].watch.weighted = Set(nodes.keys).subtracting(["client"])
             change(name) { $0.see(others, at: $1) }
         }
     }
@@ -268,5 +273,20 @@ struct FitnessWatchTests {
         #expect(fleet["a"].alarms.isEmpty)
         fleet.run(for: 30)
         #expect(fleet["a"].alarms == [.otherSetting("b", own: "a: 1", theirs: "a: 2")])
+    }
+
+    @Test("with a history in a directory, only the first node with a weight hosts, even after it has left")
+    func secondDirectory() {
+        let fleet = Fleet()
+        for name in ["client", "m", "a"] as [NodeName] {
+            fleet.join(name, to: nil, hostsAlone: true)
+            fleet.run(for: 2)
+        }
+        #expect(fleet["a"].watch.misconfiguration == .secondDirectory(after: "m") && !fleet["a"].hasHosted)
+        fleet.remove("m")
+        fleet.run(for: 2)
+        fleet.join("m", to: nil, hostsAlone: true)
+        fleet.run(for: 2)
+        #expect(fleet.unfit == ["a"])
     }
 }

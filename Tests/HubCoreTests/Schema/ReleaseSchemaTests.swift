@@ -100,7 +100,7 @@ struct ReleaseSchemaTests {
     @Test(
         "a damaged file is refused with the cause",
         arguments: [
-            ("schema 1", "schema 3", "version 3"), ("schema 1", "schema 2", "do not fit"),
+            ("schema 1", "schema 4", "version 4"), ("schema 1", "schema 2", "do not fit"),
             ("ProcessHub", "Building", "does not begin with"),
             ("\nend\n", "", "cut off"), ("\nend\n", "\nend\nstruct X", "follows the line"),
             ("struct Full\n", "", "type Full, which is missing"),

@@ -10,7 +10,7 @@ struct SchemaComparisonTests {
         func schema(_ side: Int) throws -> ReleaseSchema {
             let parts = text.split(omittingEmptySubsequences: false) { $0 == "{" || $0 == "}" }.enumerated()
                 .map { $0 % 2 == 0 ? $1 : $1.split(separator: "|", omittingEmptySubsequences: false)[side] }
-            let version = parts.joined().contains("settings hub") ? 2 : 1
+            let version = !parts.joined().contains("settings hub") ? 1 : parts.joined().contains("initial") ? 3 : 2
             let lines = "ProcessHub schema \(version);\(parts.joined());end".replacing(";", with: "\n")
             return try ReleaseSchema(file: Array(lines.utf8))
         }
@@ -30,7 +30,14 @@ struct SchemaComparisonTests {
             ("struct S;{|required a: Int}", .safe), ("struct S;{required a: Int|}", .safe),
             ("struct S;{required a: Int|required b: Int}", .breaking),
             ("change: Int;struct S;{|required a: Int}", .cannotBeRolledBack),
-            ("struct S;{optional a: Int|optional b: Int}", .unknown),
+            ("struct S;{optional a: Int|optional b: Int}", .breaking),
+            ("struct S;{optional a: Int|};required n: N;struct N;{|optional b: Int}", .breaking),
+            ("initial a = {1|2};struct S;required a: {Int|Int64};settings hub", .unknown),
+            ("initial a = {1|varies};struct S;required a: Int;settings hub", .unknown),
+            ("initial a = {varies|1};struct S;required a: Int;{|optional b: Int};settings hub", .safe),
+            ("initial a = {1|2};struct S;required a: {Int|Double};settings hub", .cannotBeRolledBack),
+            ("{renamed b = a|renamed a = b};initial {a = 1|b = 2};struct S;required {a|b}: Int;settings hub", .unknown),
+            ("{|initial a = 1};struct S;required a: Int;settings hub", .safe),
             ("struct S;{required a: Int|};required n: N;struct N;{|required b: Int}", .breaking),
             ("struct S;required n: N;struct N;{|optional b: Int}", .safe),
             ("change: Int;struct S;required n: N;struct N;{|optional b: Int}", .cannotBeRolledBack),
@@ -95,7 +102,7 @@ struct SchemaComparisonTests {
             ("struct T;{|required a: Int}", [.breaking, .breaking, .needsTwoDeploys, .breaking, .needsTwoDeploys]),
             (
                 "struct T;{required a: Int|}",
-                [.cannotBeRolledBack, .cannotBeRolledBack, .needsTwoDeploys, .needsTwoDeploys, .breaking]
+                [.breaking, .cannotBeRolledBack, .needsTwoDeploys, .needsTwoDeploys, .breaking]
             ),
             (
                 "enum T;case a;{|case b}",
@@ -126,6 +133,8 @@ struct SchemaComparisonTests {
             ("settings hub;setting allowsTransactions = {false|true}", .needsTwoDeploys),
             ("settings hub;setting authority = {none|Etcd}", .unknown), ("settings hub;setting id = {a|b}", .breaking),
             ("{|settings hub;setting allowsTransactions = true}", .safe),
+            ("settings hub;setting partition = {default|MajorityQuorum};setting store = local;{|entity A}", .safe),
+            ("settings hub;setting partition = {default|MajorityQuorum};setting store = shared", .unknown),
             ("{|job j}", .safe), ("{job j|}", .safe), ("job j;times = {a|b}", .safe),
             ("{|lookup hub/a}", .needsTwoDeploys), ("{live hub/a|}", .breaking), ("signal {hub|api}/a", .breaking),
             ("command c;output: {Nothing|Int}", .needsTwoDeploys), ("command c;input: {Nothing|Int}", .breaking),

@@ -27,6 +27,20 @@ struct RestartHistoryTests {
         }
     }
 
+    @Test("own failures count within the window, however long each try lived, and only they reach the limit")
+    func window() {
+        var settings = settings
+        settings.giveUpAfter = 5
+        for (pace, isOwn, count) in [(10_500 as Int64, true, 5), (100_000, true, 3), (10_500, false, 1)] {
+            var history = RestartHistory()
+            for turn in Int64(1)...5 {
+                _ = history.failed(at: at(turn * pace), isOwn: isOwn, settings)
+                history.began(at: at(turn * pace))
+            }
+            #expect(history.failures == count && history.hasGivenUp == (count == 5))
+        }
+    }
+
     @Test("time spent waiting or in a failed initializer does not count as running time")
     func neverRan() {
         var history = RestartHistory()

@@ -50,6 +50,28 @@ struct TrapLedgerTests {
         #expect(penalty("w", ledger) == nil)
     }
 
+    @Test("the pause of a kind doubles up to an hour, and begins anew once the kind has run for ten minutes")
+    func pauses() throws {
+        var (ledger, second, pauses) = (TrapLedger(), UInt64(0), [Int64]())
+        for round in 0..<11 {
+            // Six nodes trap at once, which is still one quarantine.
+            _ = ledger.merge((1...6).map { trap("x-\(round)-\($0)", at: second + $0) })
+            let begun = try #require(penalty("w", ledger))
+            pauses.append(try #require(begun.pause).components.seconds)
+            ledger.forgiveKind(until: begun.last)
+            second += UInt64(pauses[round]) + (round == 9 ? 700 : 10)
+        }
+        #expect(pauses == [15, 30, 60, 120, 240, 480, 960, 1_920, 3_600, 3_600, 15])
+    }
+
+    @Test("a trap keeps its rule if a node of 1.6 passes it on without")
+    func rule() {
+        let bare = [trap("x", at: 1), trap("y", at: 2), trap("z", at: 3)]
+        var ruled = bare
+        for index in ruled.indices { ruled[index].rule = TrapRule(threshold: 4) }
+        #expect(ledger(bare + ruled) == ledger(ruled + bare) && penalty("w", ledger(bare + ruled)) == nil)
+    }
+
     @Test("a hold bars the code that trapped, and a quarantine bars serving too")
     func code() throws {
         let once = try #require(penalty("x", ledger([trap("x", at: 1, in: .starting)]), isRecent: true))

@@ -55,7 +55,9 @@ struct ReleaseTableTests {
                 try await Hub.schema("test", release.setUp) { _ = try release.gateway(of: $0) }
             }
             let old = try await schema(of: old)
-            let kept = old.declarations.filter { hasOldSettings || $0.sort != .settings }
+            let kept = old.declarations.filter { hasOldSettings || $0.sort != .settings }.map {
+                SchemaDeclaration($0.sort, $0.name, $0.entries.filter { hasOldSettings || $0.sort != .initial })
+            }
             return SchemaComparison(from: ReleaseSchema(kept + old.types.values), to: try await schema(of: new))
         }
     }

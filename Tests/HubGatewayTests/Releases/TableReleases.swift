@@ -10,6 +10,11 @@ enum TableReleases {
         distributed func run(_ step: TableStep<Item>) async throws -> [Item] { try await take(step) }
     }
 
+    distributed actor OtherToken: TableKind {
+        var state = Sheet<Plain, Item>(token: "other")
+        distributed func run(_ step: TableStep<Item>) async throws -> [Item] { try await take(step) }
+    }
+
     distributed actor Nested: TableKind {
         var state = Sheet<Marked, Item>()
         distributed func run(_ step: TableStep<Item>) async throws -> [Item] { try await take(step) }

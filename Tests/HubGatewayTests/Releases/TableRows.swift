@@ -21,8 +21,8 @@ extension ReleaseTableTests {
         Row(R.Lines.self, R.MarkedLines.self, .safe),
         Row(R.First.self, R.Passed.self, .needsTwoDeploys, .lost),
         Row(R.Passed.self, R.First.self, .needsTwoDeploys, .lost),
-        Row(R.Card.self, R.MarkedCard.self, .unknown, .lost),
-        Row(R.Payload.self, R.MarkedPayload.self, .unknown, .lost),
+        Row(R.Card.self, R.MarkedCard.self, .unknown, .failsRolledBack),
+        Row(R.Payload.self, R.MarkedPayload.self, .unknown, .failsRolledBack),
         Row(R.Notes.self, R.MarkedNotes.self, .unknown, .failsRolledBack),
         Row(R.Entries.self, R.MarkedEntries.self, .unknown, .failsRolledBack),
         Row(R.First.self, R.MadeOptional.self, .cannotBeRolledBack, .lost),
@@ -39,6 +39,7 @@ extension ReleaseTableTests {
     private static let entityRows = [
         Row(R.First.self, R.Renamed.self, .cannotBeRolledBack, .failsRolledBack),
         Row(R.Renamed.self, R.Undeclared.self, .unknown),
+        Row(R.First.self, R.OtherToken.self, .unknown),
         Row(R.First.self, R.Dropped.self, .safe),
         Row(R.Nested.self, R.Dropped.self, .cannotBeRolledBack, .lost),
         Row(R.Dropped.self, R.First.self, .unknown),

@@ -36,6 +36,8 @@ enum PlantedHubBug: String, CaseIterable, Sendable {
     case windowIsLeftBehind
     /// An answer leaves before the copies of its process hold what it tells.
     case answersBeforeCopies
+    /// The hub does not keep the state of an instance whose body has thrown.
+    case failureLosesState
 
     func meddler() -> BuggyHub { BuggyHub(self) }
 }
@@ -86,6 +88,7 @@ final class BuggyHub: Meddler {
     ) {
         let start = effects.count
         if bug == .actsOnUnsettledMembers { return handleUnsettled(event, at: now, seat, &machine, &effects) }
+        if bug == .failureLosesState, case .stateKept = event { return }
         if bug == .nobodyIsMissing, case .viewChanged = event, !machine.hub.quorum.isIdle {
             machine.hub.quorum = QuorumWatch(machine.hub.settings.partition, minimumMembers: 1)
         }
@@ -102,7 +105,7 @@ final class BuggyHub: Meddler {
                 _ = machine.registry.loseCopy(isHashed: false, using: &chance)
             }
         case .startsWithoutLooking, .hubTimersBeforeMessages, .actsOnUnsettledMembers, .servesAfterSealing,
-            .windowIsLeftBehind, .nobodyIsMissing, .answersBeforeCopies:
+            .windowIsLeftBehind, .nobodyIsMissing, .answersBeforeCopies, .failureLosesState:
             break
         }
     }

@@ -23,6 +23,12 @@ struct PlantedHubBugTests {
         #expect(HubHunt.rule(of: .stopIsDoneAtOnce, in: plan) == "resurrection")
     }
 
+    @Test("a state that is lost when its body throws is found", .needs(.fullRun))
+    func lostAfterFailure() throws {
+        let plan = try Scenario.plan(of: SimulationFiles.scenario("failed-run-keeps-state.txt"))
+        #expect(HubHunt.rule(of: .failureLosesState, in: plan) == "lost")
+    }
+
     @Test("how many seeds each planted bug of a hub takes", .enabled(if: PlantedHunt.isAsked))
     func table() async {
         for bug in PlantedHunt.asked(of: PlantedHubBug.allCases) {

@@ -106,6 +106,7 @@ struct OperationMessageTests {
                     ItemAnswer(place: UInt8($0.offset), result: .decided($0.element, stamp: stamp))
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
         .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .selfFenced(true),
+        .kinds(.failing(asked: ["k", "l"], lacked: ["l"])), .kinds(.steady(["k"])),
         .follows(["a", "ü"]), .signals([WakeSignal("a", .awake, stamp), WakeSignal("ü", .stopped, .zero)], stamp),
         .votes(.question(asked: -5)), .votes(.answer(asked: 1, VoteReport(bootID: 2))),
         .votes(
@@ -137,7 +138,11 @@ struct OperationMessageTests {
         .traps(
             TrapNews(
                 release: Release(7),
-                traps: [Trap(of: "x", "k", in: TrapSite(.saving, "m(_:)"), on: ("n", Release(8)), at: stamp)])),
+                traps: [Trap(of: "x", "k", in: TrapSite(.saving, "m(_:)"), on: ("n", Release(8)), at: stamp)].flatMap {
+                    var ruled = $0
+                    ruled.rule = TrapRule(threshold: .max, wait: .milliseconds(1_500))
+                    return [$0, ruled]
+                })),
         .copy(.held("a", Epoch(Stamp(time: 7, incarnation: Incarnation(rawValue: 8))), number: 3)),
         .copy(.dropped(["a"])), .copy(.holds(["a", "b"])), .copy(.lacks(["a"])),
         .copy(.store(.hasSleepers)), .copy(.store(.offer(request: 1, [StoredState(child: "a", version: [1, 2])]))),

@@ -10,10 +10,10 @@ struct ActivitySchedulerTests {
 
     private static func stamp(_ time: UInt64) -> Stamp { Stamp(time: time, incarnation: Incarnation(rawValue: 1)) }
 
-    private func scheduler(attempts: Int = 1) throws -> Scheduler {
+    private func scheduler(attempts: Int = 1, longestPause: Duration = .seconds(1)) throws -> Scheduler {
         var settings = SchedulerSettings(kind: nil)
         settings.activities["Pay"] = ActivityTerms(
-            attempts: attempts, backOff: .seconds(1) ... .seconds(1), deadline: .seconds(60))
+            attempts: attempts, backOff: .seconds(1)...longestPause, deadline: .seconds(60))
         var scheduler = Scheduler(producer: Self.stamp(1), settings)
         _ = scheduler.begin(since: nil)
         try scheduler.send(SavedCall("Pay", [0]), to: Receiver("key", of: "h", kind: .activity), start: nil)
@@ -100,11 +100,11 @@ struct ActivitySchedulerTests {
         _ = try exhaust(&scheduler)
         var send = try #require(scheduler.state.allSends.first)
         let fields = Array(OutboxHandoff.bytes(of: .send(send)).dropFirst(2))
-        send.failures.interrupted = 0
+        send.failures.excused = 0
         #expect(fields == Array(OutboxHandoff.bytes(of: .send(send)).dropFirst(2)) + [128, 1])
     }
 
-    @Test("a late postponement lengthens the pause, and a repeat after its time is a plain failure")
+    @Test("a late postponement lengthens the pause")
     func postponement() throws {
         var scheduler = try scheduler(attempts: 2)
         claim(&scheduler, as: 2)
@@ -115,14 +115,6 @@ struct ActivitySchedulerTests {
         _ = scheduler.heard(report, in: "h", at: 1)
         #expect(next(&scheduler, after: 19).isEmpty)
         #expect(next(&scheduler, after: 20).asks == ["Pay"])
-
-        enum End: Decodable, Equatable { case failed(String) }
-        func read(after seconds: Int64) -> End? {
-            try? ValueDecoder().decode(
-                End.self, from: ValueEncoder().encode(report.repeated(at: seconds * Self.second).end))
-        }
-        #expect(read(after: 19) == nil)
-        #expect(read(after: 20) == .failed("busy"))
     }
 
     @Test("a postponed activity is not failing, and an operator can end its pause")
@@ -165,6 +157,42 @@ struct ActivitySchedulerTests {
         _ = progress.made(checkpoint: bytes, at: .zero)
         let report = progress.beginSave()
         _ = scheduler.heard(try #require(report), in: "h", at: 1)
+    }
+
+    /// Ends attempts until the activity is given up, and returns the seconds of the pause after each. An attempt fails
+    /// (`f`), fails after progress (`p`), is lost after progress (`l`), undoes its progress (`u`), or asks to wait (`w`).
+    private func pauses(attempts: Int, _ script: String) throws -> [Int64] {
+        var scheduler = try scheduler(attempts: attempts, longestPause: .seconds(60))
+        var pauses: [Int64] = []
+        for (number, step) in script.enumerated() {
+            let time = Int64(number) * 200
+            _ = next(&scheduler, after: time)
+            if scheduler.state.allSends.first?.abandoned != nil { break }
+            var progress = try begin(&scheduler, after: time)
+            let (attempt, end) = (progress.attempt, (time + 75) * Self.second + 1)
+            if "plu".contains(step) { try save(Array("\(number)".utf8), of: &progress, in: &scheduler) }
+            if step == "u" { _ = progress.made(checkpoint: attempt.send.call.checkpoint, at: .zero) }
+            let send = try #require(scheduler.state.allSends.first)
+            let changes: [SystemStateChange] = [.send(send), .sendFailed(send.receiver, send.failures, abandoned: nil)]
+            #expect(try OutboxHandoff.changes(in: changes.flatMap(OutboxHandoff.bytes(of:))) == changes)
+            if step == "l" { for late: Int64 in [70, 75] { _ = next(&scheduler, after: time + late) } }
+            let report = attempt.report(step == "w" ? .postponed("busy", until: end + 9 * Self.second) : .failed("x"))
+            for _ in 0..<2 { _ = scheduler.heard(progress.end(with: report), in: "h", at: end) }
+            pauses.append((try #require(scheduler.state.allSends.first).failures.retryAt - end) / Self.second)
+        }
+        return pauses
+    }
+
+    @Test("progress and waiting use up no retry, except the only one, and progress resets the pause")
+    func excuses() throws {
+        #expect(try pauses(attempts: 5, "fffpfff") == [1, 2, 4, 1, 1, 2])
+        #expect(try pauses(attempts: 3, "plwfwuuu") == [1, 1, 9, 1, 9, 2, 4])
+        #expect(try pauses(attempts: 1, "pp") == [1] && pauses(attempts: 1, "ww") == [9])
+    }
+
+    @Test("an activity that always makes progress or asks to wait still ends", arguments: ["p", "w"])
+    func ceiling(step: String) throws {
+        #expect(try pauses(attempts: 3, String(repeating: step, count: 2_000)).count == Limits.excusedAttempts + 3)
     }
 
     @Test("a report that cannot wake its process goes to the drainer, and only the process can end it unanswered")

@@ -16,12 +16,12 @@ private struct Saver {
 
     @discardableResult
     mutating func save(_ bytes: [UInt8]) throws -> HandedState {
-        let terms = isAllowed ? FramedStateWriter.DifferenceTerms(for: bytes, secrets: secrets, at: 0) : nil
+        let terms = FramedStateWriter.RunTerms(secrets: secrets, savesDifferences: isAllowed, at: 0)
         let mailbox = MailboxCopy(epoch: .none, version: 0, since: .none)
-        let saved = try writer.snapshot(of: (1, bytes), with: mailbox, at: .zero, differences: terms)
+        let saved = try writer.snapshot(of: (1, bytes), with: mailbox, at: .zero, terms)
         #expect(try FramedStateContents(saved).state?.bytes == bytes)
         #expect(try saved.systemState() == writer.scheduler.state)
-        #expect(!saved.hasDifferences || saved.due == Limits.differenceTime.wholeNanoseconds)
+        #expect(!saved.holdsRemovedData || saved.due == Limits.differenceTime.wholeNanoseconds)
         return saved
     }
 
@@ -38,6 +38,9 @@ private struct Saver {
 
 extension HandedState {
     fileprivate var hasDifferences: Bool { (try? FramedStateContents(self))?.hasDifferences == true }
+    fileprivate var holdsRemovedData: Bool {
+        (try? FramedStateContents(self))?.needsCompaction(isJournaled: false, hasSecrets: false) == true
+    }
 }
 
 extension SeededGenerator {
@@ -91,7 +94,7 @@ struct DifferenceTests {
             guard saved.hasDifferences else { continue }
             appended += 1
             #expect(saved.byteCount < FramedStateForm.baseBytes(of: saved) * 5 / 4 + 100)
-            let whole = try saved.withoutDifferences()
+            let whole = try saved.compacted()
             #expect(try !whole.hasDifferences && FramedStateContents(whole).state?.bytes == state)
             #expect(try whole.systemState() == saved.systemState())
         }
@@ -169,6 +172,7 @@ struct DifferenceTests {
                 SchedulerDraft(), stops: false, key: nil, reply: StoredReply(bytes: [], isFailure: false), at: 0)
             let saved = try row.save(state + [1])
             #expect(saved.isFramed == hasDifferences && saved.hasDifferences == hasDifferences)
+            #expect(saved.ownBytes == state.count + 1)
         }
     }
 
@@ -180,6 +184,33 @@ struct DifferenceTests {
         saver.writer.scheduler.endDifferences()
         let whole = try saver.save(state)
         #expect(whole.isJournal && !whole.hasDifferences)
+    }
+
+    @Test("a small state is appended to a large system state only in a run, and never with another secret")
+    mutating func appendedStates() throws {
+        var saver = Saver()
+        (saver.secrets, saver.isAllowed) = (["pin"], false)
+        saver.writer.scheduler.publish(random.noise(5_000))
+        let saved = try (0..<6).map { try saver.save(ValueEncoder().encode(["pin": 1, "count": $0])) }
+        #expect(saved.map(\.holdsRemovedData) == [false, false, false, false, true, true])
+        #expect(try !saved[5].compacted().holdsRemovedData)
+        var (ending, next) = (saver, Saver())
+        ending.writer.scheduler.endDifferences()
+        next.writer.adopt(saved[5], try FramedStateContents(saved[5]))
+        #expect(next.writer.scheduler.next(at: .zero, wall: 0, isInTurn: false).touches)
+        for (var saver, pin) in [(saver, 2), (ending, 1), (next, 1)] {
+            let whole = try saver.save(ValueEncoder().encode(["pin": pin, "count": 5]))
+            #expect(!whole.holdsRemovedData && whole.due == nil)
+        }
+    }
+
+    @Test("a state that shrinks is not appended to its large predecessor")
+    mutating func shrinking() throws {
+        var (saver, state) = (Saver(), random.noise(Self.size))
+        saver.isAllowed = false
+        saver.writer.scheduler.publish([1])
+        _ = try saver.append(6, to: &state)
+        #expect(try saver.save([1]).byteCount < 100)
     }
 
     @Test("the end of a run changes the bytes, even if no change has followed its beginning")

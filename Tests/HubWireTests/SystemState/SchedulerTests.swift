@@ -32,10 +32,10 @@ struct SchedulerTests {
         #expect(answers == [[0], [1], [0], [1], [0], [5], [5]])
     }
 
-    @Test("a key outlasts 2,000 others, saves stay small, and one that is forgotten early is counted")
+    @Test("a key outlasts 2,000 others, and saves stay small")
     func digests() throws {
         var (first, written, last) = (writer(), 0, nil as HandedState?)
-        first.scheduler.settings.keys.digests = 1_001
+        first.scheduler.settings.keys.digests = 1
         for number in 0...2_001 {
             _ = run(.key("\(number)", fingerprint: 1), answering: 0, in: &first.scheduler)
             let state = try first.snapshot(of: (1, [0]), with: Self.mailbox, at: .zero)
@@ -43,11 +43,34 @@ struct SchedulerTests {
             last = state
         }
         #expect(written / 2_000 < 300)
-        #expect(first.scheduler.next(at: .zero, wall: 1, isInTurn: false).warnings.forgottenKeys == 1)
         let systemState = try FramedStateContents(try #require(last)).systemState
         #expect(systemState == first.scheduler.state)
-        #expect(systemState.verdict(on: .key("1", fingerprint: 1), at: 1) == .answer(.gone))
-        #expect(systemState.verdict(on: .key("0", fingerprint: 1), at: 1) == nil)
+        #expect(systemState.verdict(on: .key("0", fingerprint: 1), at: 1) == .answer(.gone))
+    }
+
+    @Test("keys with a birth push no other key out, and their own number stays bounded")
+    func mixedKeys() throws {
+        var (writer, keys) = (writer(), [Once]())
+        writer.scheduler.settings.keys = KeyRetention(count: 2, digests: 10)
+        for number in 0..<300 {
+            keys.append(.key("\(number)", fingerprint: 1, KeyTerms(born: number % 50 == 0 ? 0 : WallTime(number))))
+            #expect(run(keys[number], answering: 0, in: &writer.scheduler) != nil)
+            _ = writer.scheduler.turnEnds(at: .zero)
+            let saved = try writer.snapshot(of: (1, [0]), with: Self.mailbox, at: .zero)
+            #expect(try FramedStateContents(saved).systemState == writer.scheduler.state)
+        }
+        #expect(writer.scheduler.state.digests.count <= 22)
+        for key in keys { #expect(writer.scheduler.admit(key, at: 1) != .run) }
+    }
+
+    @Test("a process that is full of keys without a birth refuses only new keys of that sort, until some expire")
+    func fullOfKeys() {
+        var scheduler = writer().scheduler
+        let digests = (0..<UInt64(Limits.keys)).map { KeyDigest(name: $0, fingerprint: 1, expires: 5, KeyTerms()) }
+        scheduler.record(.digests(digests, dropped: 0, horizon: 0))
+        #expect(scheduler.admit(.key("k", fingerprint: 1), at: 1) == .full)
+        #expect(scheduler.admit(.key("born", fingerprint: 1, KeyTerms(born: 1)), at: 1) == .run)
+        #expect(scheduler.admit(.key("k", fingerprint: 1), at: 5) == .run)
     }
 
     @Test("digests share their times, and still no key runs twice or is forgotten sooner", arguments: [1, 100_000])
@@ -360,13 +383,15 @@ struct SchedulerTests {
         #expect(kept.allSatisfy { without.state.verdict(on: $0, at: 2) == nil })
     }
 
-    @Test("dead letters are bounded, and the oldest go first")
+    @Test("dead letters are bounded, and none makes room for another")
     func bounded() {
         var box = DeadLetters()
-        let letters = (0..<UInt64(Limits.deadLetters + 2)).map {
+        let letters = (0..<UInt64(Limits.deadLetters + 1)).map {
             DeadLetters.Letter(SendID(.zero, $0), [0], at: 0, isReported: false)
         }
-        #expect(box.apply(.added(letters + letters.suffix(1))) == 2)
-        #expect(box.page(after: 0, limit: 1).map(\.id) == [letters[2].id])
+        box.apply(.added(letters.dropLast()))
+        #expect(box.hasRoom(for: [letters[0]]) && !box.hasRoom(for: letters.suffix(2)))
+        box.apply(.removed(letters[1].id))
+        #expect(box.hasRoom(for: letters.suffix(2)))
     }
 }

@@ -152,15 +152,18 @@ import Testing
             (number, mailbox.version) = (number + 1, mailbox.version + 1)
             let answer = SavedAnswer(.whole(StoredReply(bytes: [1], isFailure: false)), to: number, expires: .max)
             writer.scheduler.record(.key("a key as long as those of clients \(number)", answer))
-            let state = try writer.snapshot(of: (1, [UInt8(number % 256)]), with: mailbox, at: .zero)
+            let terms = FramedStateWriter.RunTerms(secrets: [], savesDifferences: false, at: 0)
+            let state = try writer.snapshot(of: (1, [UInt8(number % 256)]), with: mailbox, at: .zero, terms)
             let request = StoreRequest.saveState("c", FoundCopy(state: state, number: number))
             let write = try StoredForm.write(request, for: .none, at: 0) { .none }
             plan.add(try #require(write))
             var batches: [[StoreWrite]] = []
             while let batch = plan.take(in: .main, at: 0) {
-                for write in batch { disk[write.key] = write.value.isEmpty ? nil : write }
                 _ = plan.written(in: .main, took: .zero) { _ in .done }
-                batches.append(batch)
+                // The index entries of runs are no subject here.
+                let own = batch.filter { if case .timerEntry = $0.key { false } else { true } }
+                for write in own { disk[write.key] = write.value.isEmpty ? nil : write }
+                if !own.isEmpty { batches.append(own) }
             }
             size = state.byteCount
             return batches

@@ -99,7 +99,7 @@ import Testing
         }
     }
 
-    @Test("only the elements that are new are encoded")
+    @Test("only the elements that are new are encoded, and one sample of the others")
     func counted() throws {
         var lines = (0..<500).map { Counted(text: "a text that is too long to be inline, \($0)") }
         var kept: KeptEncoding<[String: [Counted]]>?
@@ -110,12 +110,12 @@ import Testing
             return Counted.count.withLock { $0 }
         }
         #expect(try encodings {} == 500)
-        #expect(try encodings {} == 0)
-        #expect(try encodings { lines.append(Counted(text: "last")) } == 1)
-        #expect(try encodings { lines[250].isRead = true } == 1)
-        #expect(try encodings { lines.insert(Counted(text: "first"), at: 0) } == 1)
-        #expect(try encodings { lines = lines.dropFirst(3) + [Counted(text: "new")] } == 1)
-        #expect(try encodings { lines.remove(at: 100) } == 0)
+        #expect(try encodings {} == 1)
+        #expect(try encodings { lines.append(Counted(text: "last")) } == 2)
+        #expect(try encodings { lines[250].isRead = true } == 2)
+        #expect(try encodings { lines.insert(Counted(text: "first"), at: 0) } == 2)
+        #expect(try encodings { lines = lines.dropFirst(3) + [Counted(text: "new")] } == 2)
+        #expect(try encodings { lines.remove(at: 100) } == 1)
     }
 
     @Test("copied elements count towards the limit on bytes")

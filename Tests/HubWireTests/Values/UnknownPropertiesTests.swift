@@ -51,20 +51,32 @@ struct UnknownPropertiesTests {
         #expect(error?.description.hasPrefix("\(name) has") == true, sourceLocation: place)
     }
 
-    @Test("structs, dictionaries and an unchanged case match by path")
+    @Test("an optional, a payload or a dictionary's value changes only if it has an id, or was removed first")
     func paths() throws {
+        expectRefusal(State(one: a), naming: "one") { $0.one = Old(text: "c") }
+        expectRefusal(State(phase: .draft(a)), naming: "phase.draft._0") { $0.phase = .draft(Old(text: "c")) }
+        expectRefusal(State(named: ["x": a]), naming: "named") { $0.named["x"] = Old(text: "c") }
+        expectRefusal(State(pairs: [1: a]), naming: "pairs") { $0.pairs[1]?.text = "c" }
+        #expect(try after(State(one: a), { $0.one = nil }, { $0.one = Old(text: "c") }).one == New(text: "c"))
         let changed = try after(
-            State(one: a, set: [a, b], named: ["x": a, "y": b], pairs: [1: a, 2: b], phase: .draft(a)),
+            State(one: first, set: [a, b], named: ["x": first, "y": b], phase: .draft(first)),
             { state in
                 state.one?.text = "c"
                 state.named["x"]?.text = "c"
                 state.named["z"] = Old(text: "z")
-                state.pairs[1]?.text = "c"
-                state.phase = .draft(Old(text: "c"))
+                state.phase = .draft(Old(id: 1, text: "c"))
             })
-        let c = New(text: "c", mark: 1)
-        let named = ["x": c, "y": b, "z": New(text: "z")]
-        #expect(changed == State(one: c, set: [a, b], named: named, pairs: [1: c, 2: b], phase: .draft(c)))
+        let c = New(id: 1, text: "c", mark: 1)
+        #expect(changed == State(one: c, set: [a, b], named: ["x": c, "y": b, "z": New(text: "z")], phase: .draft(c)))
+    }
+
+    @Test("a state that is itself optional does not pass its properties to the next one")
+    func optionalState() throws {
+        let encoder = ValueEncoder()
+        let decoder = ValueDecoder()
+        let unknown = try decoder.decode(encoder.encode(a), growingTo: Old??.none, encoder).unknown
+        #expect(throws: AmbiguousChange.self) { try unknown.matched(with: Old?(Old(text: "c")), encoder, decoder) }
+        #expect(try unknown.matched(with: Old?.none, encoder, decoder).isEmpty)
     }
 
     @Test("elements match by their ids, and a value with another id inherits nothing")

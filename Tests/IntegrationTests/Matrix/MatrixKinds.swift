@@ -36,7 +36,7 @@ enum Running {
         static var fields: [Field<State>] { [Field("group", \.group)] }
         static var history: Duration? { .seconds(3_600) }
         static var errors: [any (Error & Codable & Sendable).Type] { [Refusal.self] }
-        var state = State()
+        var state = Running.State()
 
         distributed func put(_ group: String, _ text: String) { state = State(group: group, n: 1, text: text) }
         distributed func spoil() { state.n = 2 }
@@ -80,7 +80,7 @@ enum Running {
         enum Change: Codable, Sendable { case put(String, String), set(Int) }
         static var fields: [Field<State>] { [Field("group", \.group)] }
         static var history: Duration? { .seconds(3_600) }
-        var state = State()
+        var state = Running.State()
 
         distributed func put(_ group: String, _ text: String) throws { try record(.put(group, text)) }
         distributed func spoil() throws { try record(.set(2)) }
@@ -98,7 +98,7 @@ enum Running {
         static var fields: [Field<State>] { [Field("group", \.group)] }
         static var history: Duration? { .seconds(3_600) }
         static var expiry: Duration? { .seconds(3_600) }
-        var state = State()
+        var state = Running.State()
 
         distributed func put(_ group: String, _ text: String) { state = State(group: group, n: 1, text: text) }
         distributed func spoil() { state.n = 2 }
@@ -123,6 +123,14 @@ enum Running {
 
         distributed func put(_ group: String, _ text: String) { state = State(group: group, n: 1) }
         distributed func bump() { state.n += 10 }
+    }
+
+    distributed actor Tree: Entity {
+        struct State: Codable { var children: [State] = [] }
+        var state = State()
+
+        /// Each generation takes two levels.
+        distributed func grow(_ generations: Int) { for _ in 0..<generations { state = State(children: [state]) } }
     }
 
     static let kinds: [any HubProcess.Type] = [Item.self, Vault.self, Book.self, Ticket.self, Moved.self]

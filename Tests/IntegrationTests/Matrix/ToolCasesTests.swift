@@ -21,41 +21,42 @@ struct ToolCasesTests {
 
     // MARK: Erasing
 
-    @Test("an erasure refuses a limit that more entities match, also stopped ones")
+    @Test("an erasure or an export refuses a limit that more entities match, also stopped ones")
     func limits() async throws {
         try await stage.run(release: "1") { cluster in
             try await put(["a", "b", "c"], in: "g", cluster)
             let matches = cluster.hub.query(Item.self).where(\.group == "g").sorted(by: \.group)
             let error = await #expect(throws: HubError.self) { try await matches.limit(2).eraseAll() }
             #expect(error?.outcome == .notExecuted && error?.message.contains("more than 2") == true)
+            let file = try stage.file("limited")
+            await #expect(throws: HubError.self) { try await matches.limit(2).export(to: file) }
+            #expect(!FileManager.default.fileExists(atPath: file))
+            #expect(try await matches.limit(3).export(to: file) == 3)
             try await cluster.hub.stop("Item:a")
-            await #expect(throws: HubError.self) { try await matches.limit(2).eraseAll(includingStopped: true) }
-            #expect(try await matches.limit(2).eraseAll() == 2)
+            await #expect(throws: HubError.self) { try await matches.limit(2).eraseAll() }
+            #expect(try await matches.limit(3).eraseAll() == 3)
         }
     }
 
-    @Test("stopped entities are erased on request, by their last state and never by a secret")
+    @Test("stopped entities are erased by their last state, and named if only a secret could tell")
     func stopped() async throws {
         try await stage.run(release: "1") { cluster in
             try await put(["kept", "gone", "moved", "again"], in: "g", cluster)
             try await cluster.hub[Item.self, "moved"].put("other", "")
             for key in ["gone", "moved", "again"] { try await cluster.hub.stop(ChildID("Item:\(key)")) }
             try await cluster.hub[Item.self, "again"].put("other", "")
-            #expect(try await cluster.phub("erase", "Item", "group=g", "-y").output.contains("--stopped erases those"))
-            #expect(!stage.records(with: "<gone>").isEmpty)
-            #expect(
-                try await cluster.phub("erase", "Item", "group=g", "--stopped", "-y").output.hasSuffix("\n1 erased\n"))
+            #expect(try await cluster.phub("erase", "Item", "group=g", "-y").output.hasSuffix("\n2 erased\n"))
             let left = ["kept", "gone", "moved", "again"].filter { !stage.records(with: "<\($0)>").isEmpty }
             #expect(left == ["moved", "again"])
 
             try await cluster.hub[Running.Vault.self, "v"].put("g", "1234")
             try await cluster.hub.stop("Vault:v")
             let vaults = cluster.hub.query(Running.Vault.self)
-            let error = await #expect(throws: HubError.self) {
-                try await vaults.where(\.pin == "").eraseAll(includingStopped: true)
-            }
-            #expect(error?.message.contains("secret") == true)
-            #expect(try await vaults.where(\.group == "g").eraseAll(includingStopped: true) == 1)
+            try await cluster.hub[Running.Vault.self, "w"].put("g", "1234")
+            let error = await #expect(throws: HubError.self) { try await vaults.where(\.pin == "1234").eraseAll() }
+            #expect(error?.message.hasPrefix("1 erased, but 1 left:\nVault:v has stopped") == true)
+            #expect(try await vaults.where(\.pin == "").where(\.group == "other").eraseAll() == 0)
+            #expect(try await vaults.where(\.group == "g").eraseAll() == 1)
         }
     }
 
@@ -67,6 +68,9 @@ struct ToolCasesTests {
                 try await withIdempotencyKey("k") { try await cluster.hub[Item.self, "refuser"].refuse("<refusal>") }
             }
             try await eventually { !stage.records(with: "<refusal>").isEmpty }
+            for more in [[], ["--count"], ["--json"]] {
+                #expect(try await cluster.phub(["find", "Item", "group=g"] + more).status == 1)
+            }
             // A client that ignores new fields gets an error.
             let page = try await cluster.send(.POST, "/v1/entities/erase?kind=Item&where=group%3Dg")
             #expect(page.status >= 400 && page.text.contains("Item:dark"))
@@ -158,7 +162,7 @@ struct ToolCasesTests {
             let result = try await cluster.phub("revert", "--kind", "Item", "--release", "bad", "--property", "n", "-y")
             #expect(
                 result.output.contains("Item:imported  skipped: an operator")
-                    && result.output.contains("Item:repaired  skipped"))
+                    && result.output.contains("Item:repaired  skipped") && result.status == 1)
             let states = try await cluster.hub.query(Item.self).states().items
             #expect(states.map { "\($0.key) \($0.n)" } == ["imported 500", "repaired 9", "spoiled 500", "victim 1"])
         }
@@ -178,6 +182,38 @@ struct ToolCasesTests {
             #expect(try await cluster.phub(words).output.hasPrefix("reverted: 0, skipped: 0"))
         }
     }
+
+    @Test("an edit sets no secret aside, and putting its state back keeps the current one")
+    func editedSecret() async throws {
+        try await stage.run(release: "1") { cluster in
+            try await cluster.hub[Running.Vault.self, "v"].put("g", "<old>")
+            #expect(try await cluster.phub("edit", "Vault:v", "--set", "pin=new", "--set", "n=5", "-y").status == 0)
+            try await eventually { stage.records(with: "<old>").isEmpty }
+            let aside = try #require(cluster.hub.replacedStates().first)
+            #expect(try await cluster.hub.read(aside, as: Running.Vault.self).pin == "")
+            try await cluster.hub.restore(aside)
+            let state = try await cluster.saved("Vault:v")
+            #expect(state?["n"] as? Int == 1 && state?["pin"] as? String == "new")
+        }
+    }
+
+    #if canImport(Glibc)
+        @Test("the tools take a state that is as deep as the hub saves")
+        func deepState() async throws {
+            try await stage.run(release: "1", [Running.Tree.self]) { cluster in
+                try await cluster.hub[Running.Tree.self, "t"].grow(Limits.valueDepth / 2 - 1)
+                let file = try stage.file("deep")
+                let commands = [
+                    ["state", "Tree:t"], ["export", "Tree", "-o", file], ["erase", "Tree:t"], ["import", "Tree", file],
+                    ["edit", "Tree:t", "--set", "children=[]", "-y"],
+                ]
+                for words in commands {
+                    let result = try await cluster.phub(words)
+                    #expect(result.status == 0, "\(words): \(result.output.suffix(300))")
+                }
+            }
+        }
+    #endif
 
     @Test("a stopped entity comes back only with its secrets, or by force", arguments: [false, true])
     func lostSecrets(isForced: Bool) async throws {
@@ -244,7 +280,7 @@ struct ToolCasesTests {
         distributed func put() { state = 1 }
     }
 
-    @Test("a restore and its preview warn of later keys and of expired entities")
+    @Test("a restore warns of expired entities, and its preview also of the later keys that it drops")
     func restoreWarnings() async throws {
         try await stage.run(release: "1", [Item.self, Brief.self]) { cluster in
             let file = try stage.file("backup")
@@ -259,7 +295,7 @@ struct ToolCasesTests {
             #expect(
                 preview.contains("Brief:b in hub demo\n  it has expired") && preview.contains("later idempotency keys"))
             let result = try await cluster.phub("restore", file, "--json").output
-            #expect(result == #"{"expired":1,"processes":2,"withLaterKeys":1}"# + "\n")
+            #expect(result == #"{"expired":1,"processes":2}"# + "\n")
         }
     }
 }

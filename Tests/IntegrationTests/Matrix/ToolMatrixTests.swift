@@ -46,7 +46,6 @@ enum Feature: String, CaseIterable, Sendable {
         case .asleep: ["idle", "history"]
         case .liveLists: ["fields", "indexes"]
         case .activities: ["finishesWhenCancelled"]
-        case .large: ["reusesEncoding"]
         default: []
         }
     }
@@ -175,7 +174,7 @@ struct MatrixCell: Sendable, CustomStringConvertible {
                 toFile: stage.file("csv"), atomically: true, encoding: .utf8)
             return ["import", kind, try stage.file("csv")]
         case .erase: return ["erase", id, "--cancel-activities"]
-        case .eraseMatches: return ["erase", kind, group, "--stopped", "--cancel-activities", "-y"]
+        case .eraseMatches: return ["erase", kind, group, "--cancel-activities", "-y"]
         case .edit: return ["edit", id, "--set", "n=7", "-y"]
         case .asOf:
             let entries = try await cluster.hub.changes(HistorySearch(.entity(subject))).entries
@@ -294,12 +293,16 @@ struct MatrixCell: Sendable, CustomStringConvertible {
             return
         }
         let isSkipped = tool == .revert && feature == .stopped
-        #expect(result.status == 0 && after[0] == (isSkipped ? nil : tool.number(after: before[0])), comment)
+        #expect(result.status == (isSkipped ? 1 : 0), comment)
+        #expect(after[0] == (isSkipped ? nil : tool.number(after: before[0])), comment)
         if isSkipped { #expect(result.output.contains("\(subject)  skipped"), comment) }
         if tool == .export { try checkExport(said: result.output) }
         if [.erase, .eraseMatches].contains(tool) { #expect(stage.records(with: text).isEmpty, comment) }
         if feature == .checkpoints { checkCheckpoint(said: result.output) }
         guard [.secrets, .migration].contains(feature) else { return }
+        if [.edit, .asOf, .putBack].contains(tool) {
+            #expect(!stage.records(with: text).contains { $0.hub == StoredForm.asides(of: "demo") }, comment)
+        }
         #expect(!stage.records(with: text).contains { $0.hub == StoredForm.histories(of: "demo") }, comment)
         if after[0] != nil {
             #expect("\(try await cluster.saved(subject) ?? [:])".lowercased().contains(text), comment)

@@ -99,7 +99,7 @@ struct EndingCallTests {
     func ignoredStop() async throws {
         let journal = Journal()
         let node = Node(name: "a", logger: Logger(label: "test") { _ in JournalHandler(journal: journal) })
-        let hub = try Hub("h", on: node) { $0.processes = [Player.self] }
+        let hub = try Hub("h", on: node) { ($0.processes, $0.store) = ([Player.self], .memory) }
         try await running(node) {
             let job = Player.Act { player in
                 journal.note("job")

@@ -90,7 +90,7 @@ extension Combination {
         case .dynamicQuorum: hub.partition = .dynamicQuorum(percent: 60)
         }
         switch store {
-        case .noStore: hub.store = nil
+        case .noStore: hub.store = .memory
         case .directory: hub.store = .directory(directory.path)
         case .sharedStore: hub.store = shared
         }

@@ -98,6 +98,9 @@ extension Combination {
     /// A part of the reason that `Hub.init` gives; `nil` if it accepts the combination.
     var refusal: String? {
         if partition == .votes, store != .sharedStore { return "needs a store that all nodes share" }
+        if kind != .plain, !isReplicated, store == .noStore, instances > 1, !isActiveActive {
+            return "would get no state"
+        }
         guard isActiveActive else { return nil }
         return isReplicated ? "is Replicated" : isStored ? "has one stored state" : nil
     }

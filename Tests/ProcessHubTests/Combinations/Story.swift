@@ -123,7 +123,10 @@ final class Story {
         let host = try host(of: id)
         for node in watch.bodies(of: id).filter({ $0 != host }) + [host] {
             try await prepare()
-            if node == host { await lose([id]) }
+            if node == host {
+                await lose([id])
+                expected[id]?.keepsCount = settings.kind != .plain
+            }
             let instance = try #require(watch.fail(Watch.Place(child: id, node: node)))
             try await until { self.watch.hasEnded(instance) ? nil : "\(id) has not ended on \(node)" }
             try await check()
@@ -135,9 +138,9 @@ final class Story {
         let id: ChildID = "p2"
         try await prepare()
         _ = await endCallers(of: [id])
-        expected[id]?.keepsCount = isCopied
+        expected[id]?.keepsCount = settings.kind != .plain
         try await hub.restart(id, deadline: Self.timeout)
-        try demand(hub.startsOver(id) == !isCopied, "the operator is misled about the state of \(id)")
+        try demand(hub.startsOver(id, isFresh: true) == !isCopied, "the operator is misled about the state of \(id)")
     }
 
     private func leave() async throws {

@@ -73,7 +73,7 @@ import Testing
             try Data("0::/\n".utf8).write(to: root.appending(path: "proc/self/cgroup"))
             let node = testNode("a")
             node.sampler.state.withLock { $0.systemRoot = root.path }
-            let hub = try Hub("test", on: node) { $0.processes = [Shelf.self] }
+            let hub = try Hub("test", on: node) { ($0.processes, $0.store) = ([Shelf.self], .memory) }
             @Sendable func resize(to limit: String, refusesWakes: Bool) async throws {
                 try Data(limit.utf8).write(to: root.appending(path: "sys/fs/cgroup/memory.max"), options: .atomic)
                 node.takeSample()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import Logging
 import Synchronization
 import TestSupport
 import Testing
@@ -12,11 +13,11 @@ import Testing
 struct HookDispatcherTests {
     private static let key = HookKey<Int>("number")
 
-    private func dispatcher(limit: Duration = .seconds(2)) -> HookDispatcher {
+    private func dispatcher(limit: Duration = .seconds(2), logger: Logger = quietLogger()) -> HookDispatcher {
         let deadlines = Deadlines()
         deadlines.onDue { if case .action(let act) = $0 { act() } }
         return HookDispatcher(
-            deadlines, codec: Codec { nil }, faults: HookFaults(logger: quietLogger(), meters: Meters()), limit: limit,
+            deadlines, codec: Codec { nil }, faults: HookFaults(logger: logger, meters: Meters()), limit: limit,
             check: { child throws(HubError) in try ChildRules.check(child) })
     }
 
@@ -31,6 +32,37 @@ struct HookDispatcherTests {
         for number in 0..<100 { hooks.tell(Self.key, number) }
         await hooks.settled(atMost: timeout)
         #expect(journal.entries == (0..<100).flatMap { number in ["b", "d", "a", "c", "e"].map { "\($0)\(number)" } })
+    }
+
+    @Test("the cluster's events keep their place, and overtake once the backlog is a second behind")
+    func overtaking() {
+        var backlog = HookBacklog<String>()
+        for key in ["activated", "preClusterLeave", "activated", "activated", "lockChanged"] {
+            _ = backlog.add([key], of: key, at: .zero)
+        }
+        let order = [0, 0, 999, 1_000, 1_000].map { backlog.next(at: Instant.zero.advanced(by: .milliseconds($0))) }
+        #expect(order.map(\.?.number) == [1, 2, 3, 5, 4])
+    }
+
+    @Test("behind a slow hook, a lost node and the shutdown are still heard, and the dropped events are logged")
+    func slowHook() async throws {
+        let (journal, log) = (Journal(), Journal())
+        let hooks = dispatcher(limit: timeout, logger: Logger(label: "test") { _ in JournalHandler(journal: log) })
+        try hooks.add([
+            .on(Self.key, id: "slow") { _ in
+                journal.note("slow")
+                try await Task.sleep(for: .milliseconds(100))
+            },
+            .on(.preClusterLeave, id: "note") { _ in journal.note("left") },
+            .on(.hubShutdown, id: "note") { _ in journal.note("shutdown") },
+        ])
+        for number in 0..<900 { hooks.tell(Self.key, number) }
+        hooks.tell(.preClusterLeave, Member(name: "b", incarnation: Incarnation(rawValue: 1)))
+        try await eventually { journal.entries.contains("left") }
+        await hooks.announceShutdown(of: "h", within: timeout)
+        try await eventually { journal.entries.last == "shutdown" }
+        let dropped = 900 - journal.entries.count { $0 == "slow" }
+        #expect(dropped > 0 && log.entries.count == 1 && log.entries[0].contains("\(dropped)"))
     }
 
     @Test("a duplicate hook id for a key is refused, with the whole list that contains it")

@@ -181,7 +181,7 @@ enum EveryKey {
         add(.activated) { "\($0.child) \($0.cause)" }
         add(.deactivated) { $0.child.rawValue }
         add(.conflictResolved) { $0.child.rawValue }
-        add(.childQuarantined) { "\($0.child) \($0.failures)" }
+        add(.childKeepsFailing) { "\($0.child) \($0.failures)" }
         add(.droppedAsStopped) { $0.rawValue }
         add(.childUndeclared) { $0.rawValue }
         all.append(.alter(id: "alter") { child, cause in journal.note("alter \(child.id) \(cause)") })

@@ -332,7 +332,7 @@ struct SupervisionTests {
     }
 
     @Test("a child that keeps failing backs off without disturbing other children")
-    func quarantine() async throws {
+    func keepsFailing() async throws {
         try await hub { hub in
             let neighbour = try await hub.start(Bench.self, id: "n", .init())
             let script = Subject.Script(body: { _ in throw Subject.Broken() })

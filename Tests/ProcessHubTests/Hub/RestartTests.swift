@@ -27,6 +27,18 @@ distributed actor Stubborn: HubProcess {
     distributed func end() { isOver.open() }
 }
 
+distributed actor Spinner: HubProcess {
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    func run() async throws {
+        while true {
+            let end = ContinuousClock.now + .milliseconds(20)
+            while ContinuousClock.now < end {}
+            try await Task.sleep(for: .milliseconds(1))
+        }
+    }
+}
+
 distributed actor Hasty: HubProcess {
     static var startDeadline: Duration { .zero }
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
@@ -40,7 +52,7 @@ struct RestartTests {
     ) async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) {
-            $0.processes = [Bench.self, Subject.self, Stubborn.self]
+            $0.processes = [Bench.self, Subject.self, Stubborn.self, Spinner.self]
             configure(&$0)
         }
         try await running(node) { try await body(hub) }
@@ -86,6 +98,15 @@ struct RestartTests {
             #expect(second > first.host?.epoch ?? .none)
             #expect(try await subject.touch() == 1)
             #expect(await failure { try await hub.restart("nobody") }?.code == .unknownProcess)
+        }
+    }
+
+    @Test("the time that run() computes counts as the process's load")
+    func busyBody() async throws {
+        try await hub { hub in
+            let loads = { @Sendable in hub.node.calls.observatory.loads.withLock { $0.loads } }
+            try await hub.start(Spinner.self, id: "s")
+            try await eventually { loads().contains { $0.key.child == "s" && $0.value.nanoseconds > 0 } }
         }
     }
 

@@ -87,22 +87,4 @@ struct SettingsTests {
             #expect(try await hub.stop(["c"]).result.nodes == active)
         }
     }
-
-    @Test("a kind that loses its state in sleep is reported once", arguments: [false, true])
-    func idleWithoutStore(hasStore: Bool) async throws {
-        let journal = Journal()
-        let node = Node(name: "a", cluster: testCluster, callDeadline: timeout, logger: journal.logger)
-        let hub = try Hub("h", on: node) {
-            $0.processes = [Chronicle.self, Bench.self]
-            $0.store = hasStore ? MemoryStore() : nil
-        }
-        try await running(node) {
-            for id in ["c-1", "c-2"] as [ChildID] {
-                _ = try await hub.process(id, as: Chronicle.self, orStart: .init(), idle: .seconds(60)).length()
-            }
-            _ = try await hub.process("b", as: Bench.self, orStart: .init(), idle: .seconds(60)).value
-        }
-        let warnings = journal.entries.filter { $0.contains("loses its state") }
-        #expect(warnings.count == 1 && warnings.allSatisfy { $0.contains("Chronicle") != hasStore })
-    }
 }

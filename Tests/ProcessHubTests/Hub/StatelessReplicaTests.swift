@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import HubStores
 import ProcessHub
 import TestSupport
 import Testing
@@ -8,8 +9,9 @@ import Testing
 struct StatelessReplicaTests {
     @Test("a Handover process moves with its state when its node leaves", arguments: [2, 3])
     func leaves(copies: Int) async throws {
+        let store = MemoryStore()
         try await Cluster.run(3) {
-            ($0.processes, $0.redundancy) = ([Meter.self], .replicated(copies))
+            ($0.processes, $0.redundancy, $0.store) = ([Meter.self], .replicated(copies), store)
         } body: { cluster in
             #expect(try await cluster.hubs[0].start(Meter.self, id: "m").add(1) == 1)
             try await cluster.agree(on: ["m"])

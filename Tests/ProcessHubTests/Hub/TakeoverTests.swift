@@ -59,7 +59,7 @@ struct TakeoverTests {
     @Test("a replica takes over with the last acknowledged state, even while it is applying an older one")
     func slowCopies() async throws {
         try await Cluster.run(2) {
-            $0.processes = [Ponderer.self]
+            ($0.processes, $0.partition) = ([Ponderer.self], .divergence)
             $0.redundancy = .replicated(2)
         } body: { cluster in
             let ids = (0..<10).map { ChildID("p-\($0)") }
@@ -77,7 +77,7 @@ struct TakeoverTests {
     @Test("a cordoned node keeps its replicas if no other node can hold them")
     func cordoned() async throws {
         try await Cluster.run(2) {
-            ($0.processes, $0.redundancy) = ([SlowToEnd.self], .replicated(2))
+            ($0.processes, $0.redundancy, $0.partition) = ([SlowToEnd.self], .replicated(2), .divergence)
         } body: { cluster in
             let counter = try await cluster.hubs[0].start(SlowToEnd.self, id: "c")
             try await cluster.hubs[0].move("c", to: "b")
@@ -94,7 +94,7 @@ struct TakeoverTests {
     @Test("the instance that takes over has the arguments from the alter hook")
     func altered() async throws {
         try await Cluster.run(2) {
-            ($0.processes, $0.redundancy) = ([Till.self], .replicated(2))
+            ($0.processes, $0.redundancy, $0.partition) = ([Till.self], .replicated(2), .divergence)
             $0.hooks = [.alter(id: "euro") { child, _ in try child.changeArguments(of: Till.self) { $0 = "EUR" } }]
         } body: { cluster in
             let hub = cluster.hubs[0]
@@ -112,6 +112,7 @@ struct TakeoverTests {
         try await Cluster.run(2) {
             $0.processes = [SlowToEnd.self]
             $0.redundancy = .replicated(2)
+            $0.partition = .divergence
         } body: { cluster in
             let hub = cluster.hubs[0]
             let ids = (0..<6).map { ChildID("p-\($0)") }

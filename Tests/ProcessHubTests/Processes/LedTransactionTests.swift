@@ -44,7 +44,7 @@ struct LedTransactionTests {
 
     distributed actor Desk: Entity, Journaled {
         var state = 0
-        private var late: Task<String, Never>?
+        @Transient private var late: Task<String, Never>?
         private let isLate = Latch()
         private var card: Card { context.hub[Card.self, "\(key).\(state)"] }
 

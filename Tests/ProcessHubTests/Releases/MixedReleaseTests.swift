@@ -174,14 +174,14 @@ struct MixedReleaseTests {
             try await cluster.deploy { $0.processes = [OldNotebook.self] }
             try await cluster.hub[OldNotebook.self, "x"].write(to: cluster.hub[OldNotebook.self, "y"])
             try await cluster.advance(by: .seconds(1))
-            try await eventually { await cluster.hub.stuckSends(atLeast: .zero).count == 2 }
+            try await eventually { try await cluster.hub.stuckSends(atLeast: .zero).count == 2 }
             #expect(try await cluster.hub.deadLetters().isEmpty)
             try await cluster.advance(by: .seconds(30))
             try await eventually {
                 try await cluster.hub.query(OldNotebook.self).states().items.contains { !$0.state.isEmpty }
             }
             try await eventually { try await cluster.hub.deadLetters().count == 5 }
-            #expect(await cluster.hub.stuckSends(atLeast: .zero).map(\.sender) == ["Notebook:alone"])
+            #expect(try await cluster.hub.stuckSends(atLeast: .zero).map(\.sender) == ["Notebook:alone"])
         }
     }
 

@@ -71,7 +71,9 @@ struct RandomReleaseTests {
     }
 
     private func pass<Value: RandomValue>(_ bytes: [UInt8], through _: Value.Type, _ use: Use) throws -> [UInt8] {
-        guard use == .entityState else { return try codec.encode(codec.decode(Value.self, from: bytes)) }
+        guard use == .entityState else {
+            return try codec.encode(codec.decode(Value.self, from: bytes, isWhole: use == .state, version: ""))
+        }
         let grown = try codec.decode(bytes, growingTo: Value.fresh, after: FormerProperties())
         return try codec.encode(state: grown.value, keeping: grown.unknown)
     }

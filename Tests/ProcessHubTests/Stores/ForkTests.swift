@@ -16,8 +16,9 @@ struct ForkTests {
     ) throws -> Hub {
         try Hub("h", on: testNode(name)) {
             ($0.processes, $0.store) = ([SafeMeter.self, Tab.self, CopiedMeter.self], disk)
-            if disk == nil { $0.redundancy = .replicated(2) }
-            ($0.formerMembersTime, $0.waitsForMissingMembers) = (formerMembersTime, waits)
+            if disk == nil { ($0.processes, $0.redundancy) = ([CopiedMeter.self], .replicated(2)) }
+            $0.formerMembersTime = formerMembersTime
+            if !waits { $0.partition = .divergence }
         }
     }
 

@@ -29,12 +29,12 @@ struct Format7RecordTests {
         return try #require(copy).state
     }
 
-    @Test("a search for timer index entries that has ended does not begin again")
+    @Test("the search of an earlier release does not count, because it has left removed data")
     func search() async throws {
         let search = StoredForm.timerEntrySearch(in: try await record(.hub(StoredForm.timerEntrySearchKey)))
         let seen = StoredForm.time(in: try await record(.hub(StoredForm.earlierReleaseKey)))
         #expect(seen != nil)
-        #expect(TimerEntrySearch.step(after: search, earlierReleaseSeen: seen, at: .max) == .end)
+        #expect(TimerEntrySearch.step(after: search, earlierReleaseSeen: seen, at: 0) == .read(.init(began: 0)))
     }
 
     @Test("a job keeps its runs")

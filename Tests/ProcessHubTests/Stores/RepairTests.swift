@@ -120,7 +120,7 @@ struct RepairTests {
 
     @Test("replaced states have room up to their number and their size")
     func room() throws {
-        let hub = try Hub("h", on: Node(name: "a")) { $0.processes = [Vault.self] }
+        let hub = try Hub("h", on: Node(name: "a")) { ($0.processes, $0.store) = ([Vault.self], .memory) }
         var room = hub.runtime.durability.driver.inspect { $0.room(for: .restore) }
         let sizes = [Limits.replacedStates.bytes + 1] + Array(repeating: 1, count: Limits.replacedStates.count + 1)
         let refused = sizes.indices.filter { !room.take(sizes[$0]) }

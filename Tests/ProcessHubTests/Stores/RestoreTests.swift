@@ -247,7 +247,9 @@ extension RestoreTests {
             #expect(try await hub.restoreBackup(from: file + ".incomplete", options: .init(existing: .overwrite)) == 2)
 
             #expect(try await hub.restoreBackup(from: file, options: .init(existing: .keep)) == 0)
-            #expect(try await hub.restoreBackup(from: file, options: .init(existing: .overwrite, only: "j")) == 1)
+            var options = RestoreOptions(existing: .overwrite, only: "j")
+            options.force = true
+            #expect(try await hub.restoreBackup(from: file, options: options) == 1)
             try await eventually { (try? await self.words("j", in: hub)) == ["own"] }
             try await cluster.advance(by: .seconds(100))
 

@@ -13,13 +13,15 @@ struct SleeperTests {
     private let ids = (0..<30).map { ChildID("m-\($0)") }
 
     private func hub(
-        _ name: NodeName, _ disk: Disk, beside other: Hub? = nil, repairDelay: Duration = .seconds(600)
+        _ name: NodeName, _ disk: Disk, beside other: Hub? = nil, repairDelay: Duration = .seconds(600),
+        diverges: Bool = false
     ) async throws -> Hub {
         let seed = try await other?.node.whenListening()
         return try Hub("h", on: testNode(name, discovery: .seeds(seed.map { [$0] } ?? []))) {
             $0.processes = [Meter.self, Page.self]
             $0.store = disk
             $0.formerMembersTime = repairDelay
+            if diverges { $0.partition = .divergence }
         }
     }
 
@@ -131,20 +133,22 @@ struct SleeperTests {
         }
     }
 
-    @Test("a process does not start empty when the node that ran alone is lost soon after another joined")
-    func onlyCopy() async throws {
-        let first = try await hub("a", Disk(isShared: false))
+    @Test(
+        "a process does not start empty when the node that ran alone is lost soon after another joined",
+        arguments: [false, true])
+    func onlyCopy(diverges: Bool) async throws {
+        let first = try await hub("a", Disk(isShared: false), diverges: diverges)
         try await running(first.node) {
             try await putToSleep(["m"], in: first)
             #expect(try await !first.node.drain().isComplete)
             first.node.uncordon()
-            let second = try await hub("b", Disk(isShared: false), beside: first)
+            let second = try await hub("b", Disk(isShared: false), beside: first, diverges: diverges)
             try await running(second.node) {
                 try await eventually { second.members.count == 2 && second.runtime.storage?.hasSleepers == true }
                 await first.crash()
                 try await eventually { second.members.count == 1 }
                 let meter = try second.process("m", as: Meter.self, orStart: .init(), idle: .seconds(600))
-                #expect(await failure { try await meter.add(1) }?.code == .notStored)
+                #expect(await failure { try await meter.add(1) }?.code == (diverges ? .notStored : .partitioned))
             }
         }
     }

@@ -28,7 +28,7 @@ struct StoppedSenderTests {
         distributed func opened(_: SendAnswer<Void>) throws { try add(5) }
 
         distributed func add(_ amount: Int) throws {
-            if coins.isEmpty { throw Shut() }
+            if coins.isEmpty { throw RetryLater(after: .zero) }
             coins.append(amount)
         }
 

@@ -9,8 +9,9 @@ import Testing
 
 @testable import ProcessHub
 
-/// Counts, and keeps what it counted.
+/// Counts, and answers before it has saved what it counted.
 distributed actor Meter: Handover {
+    static var saving: CopyPace { .every(.seconds(1)) }
     private var count = 0
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 

@@ -39,7 +39,7 @@ struct StoreUpgradeTests {
     ) async throws -> Hub {
         let seed = try await other?.node.whenListening()
         return try Hub("h", on: testNode(name, discovery: .seeds(seed.map { [$0] } ?? []))) {
-            ($0.processes, $0.store) = ([kind], store)
+            ($0.processes, $0.store) = ([kind], store ?? .memory)
         }
     }
 

@@ -120,24 +120,22 @@ struct StoreUpkeepTests {
         }
     }
 
-    @Test("with differences, a chunk that a crash has left behind is deleted, and those in use stay")
-    func strayChunk() async throws {
-        try await withTestCluster(nodes: 1, store: .shared) {
-            Self.kinds(&$0)
-            $0.savesDifferences = true
-        } body: { cluster in
-            let alarms = try ["a", "b"].map { try alarm($0, in: cluster.hub) }
+    @Test("a chunk that a crash has left behind is deleted, and those in use stay", arguments: [1, 200])
+    func strayChunk(idBytes: Int) async throws {
+        try await withTestCluster(nodes: 1, store: .shared, configure: Self.kinds) { cluster in
+            let id = ChildID(String(repeating: "b", count: idBytes))
+            let alarms = try ["a", id].map { try alarm($0, in: cluster.hub) }
             for alarm in alarms { for _ in 0..<3 { try await alarm.add(bytes: 5_000) } }
             let runtime = try host(in: cluster)
             let storage = try runtime.ownStorage
             let used = try await count(StoredForm.chunks(of:), in: runtime)
-            let stray = StoreWrite(.chunk(ChildID(JournalRun.start(of: "b", at: .none))), version: [0], value: [1])
+            let stray = StoreWrite(.chunk(ChildID(JournalRun.start(of: id, at: .none))), version: [0], value: [1])
             _ = try await storage.store.write([storage.writer.record(stray)])
             #expect(try await count(StoredForm.chunks(of:), in: runtime) == used + 1 && used > 1)
             for member in [runtime, cluster.hub.runtime] { _ = try await member.tidyChunks() }
             #expect(try await count(StoredForm.chunks(of:), in: runtime) == used)
             try await cluster.restartAll(crashing: true)
-            #expect(try await alarm("b", in: cluster.hub).count == 3)
+            #expect(try await alarm(id, in: cluster.hub).count == 3)
         }
     }
 

@@ -156,6 +156,7 @@ struct StoredMoveTests {
             ($0.processes, $0.store, $0.authority) = (
                 [SafeMeter.self], isShared ? shared : Disk(isShared: false), authority
             )
+            if nodes == 2 { $0.partition = .divergence }
         } body: { cluster in
             defer { authority.stalled.withLock { $0 = nil } }
             #expect(try await cluster.hubs[0].start(SafeMeter.self, id: "m").add(1) == 1)

@@ -39,7 +39,7 @@ struct SynchronousSavingTests {
     {
         let next = Atomic(0)
         try await Cluster.run(2) {
-            ($0.processes, $0.authority) = ([Tab.self], nil)
+            ($0.processes, $0.authority, $0.partition) = ([Tab.self], nil, .divergence)
             $0.store = stores[next.add(1, ordering: .relaxed).oldValue % stores.count]
         } body: { cluster in
             let tab = try await cluster.hubs[0].start(Tab.self, id: "t")
@@ -82,7 +82,9 @@ struct SynchronousSavingTests {
         }
     }
 
-    @Test("with a store on each node, a reply waits for the second node's disk, but survives its failure")
+    @Test(
+        "under divergence with a store on each node, a reply waits for the second node's disk, but survives its failure"
+    )
     func secondDisk() async throws {
         let second = HangingStore(isShared: false)
         try await run([second, Disk(isShared: false)]) { _, tab in

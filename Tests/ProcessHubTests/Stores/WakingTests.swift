@@ -32,6 +32,7 @@ distributed actor Napper: Handover {
 /// A counter that can refuse to give its state.
 distributed actor Hoarder: Handover {
     struct Refusal: Error {}
+    static var saving: CopyPace { .every(.seconds(1)) }
     private var count = 0
     private var refuses = false
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }

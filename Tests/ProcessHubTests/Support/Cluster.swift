@@ -33,6 +33,7 @@ struct Cluster: Sendable {
                 let node = testNode(name, discovery: .seeds(seeds))
                 let hub = try Hub("h", on: node) {
                     if let etcd { $0.authority = .etcd(etcd.endpoints, leaseTime: .seconds(12)) }
+                    $0.store = .memory
                     configure(&$0)
                 }
                 hubs.append(hub)

@@ -15,7 +15,8 @@ struct Pair: Sendable {
     ) async throws {
         let (a, b) = (testNode("near"), testNode("far"))
         let pair = Pair(
-            near: try Hub("h", on: a) { $0.processes = near }, far: try Hub("h", on: b) { $0.processes = far })
+            near: try Hub("h", on: a) { ($0.processes, $0.store) = (near, .memory) },
+            far: try Hub("h", on: b) { ($0.processes, $0.store) = (far, .memory) })
         try await running(a, b) {
             try a.connect(to: await b.whenListening())
             try await body(pair)

@@ -18,14 +18,32 @@ struct TypeLayoutTests {
     }
 
     @Test("values have none, so that their copies stay cheap")
-    func plain() { #expect(TypeLayout(Plain.self).objects.isEmpty) }
+    func plain() { #expect(!TypeLayout(Plain.self).hasObjects) }
 
-    @Test("one is found at any depth")
+    @Test("one is found at any depth, and so is whatever may hide one")
     func deep() {
         let types: [any Any.Type] = [
             Object?.self, [Int: [Object]].self, List<(Int, Object)>.self, Result<Object, Never>.self,
-            [any Sendable].self,
+            [any Sendable].self, UnsafeMutablePointer<Int>.self, UnsafeRawBufferPointer.self, [() -> Int].self,
+            AnyHashable.self, Unmanaged<Object>.self, Held<any Sendable>.self, timespec.self,
         ]
-        for type in types { #expect(TypeLayout(type).objects.count == 1, "\(type)") }
+        for type in types { #expect(TypeLayout(type).hasObjects, "\(type)") }
+        if #available(macOS 26, *) { #expect(TypeLayout(InlineArray<2, Object>.self).hasObjects) }
+    }
+
+    private struct Coded: Codable {
+        enum Stage: Codable { case open(since: Date), closed }
+        enum Size: String, Codable { case small }
+        var stages: [Stage] = [], sizes: [String: Size?] = [:], name: ChildID?
+    }
+
+    private struct Renamed: Codable {
+        enum CodingKeys: String, CodingKey { case text = "t" }
+        var text = ""
+    }
+
+    @Test("only coding that Swift has written is trusted to depend on nothing but the value")
+    func coding() {
+        #expect(TypeLayout(Coded.self).hasSynthesizedCoding && !TypeLayout([Renamed?].self).hasSynthesizedCoding)
     }
 }

@@ -139,4 +139,23 @@ struct CheckReleaseTests {
             #expect(try await Hub.checkRelease("shop", configure).processes == 1)
         }
     }
+
+    @Test("it refuses a history if several nodes have directories")
+    func historyInDirectories() async throws {
+        let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        try await GuideCluster.run(["a", "b"]) { node in
+            try Hub("shop", on: node) {
+                ($0.processes, $0.store) = ([Almanac.self], .directory("\(path)/\(node.name)"))
+            }
+        } body: { hubs in
+            try await hubs[0][Almanac.self, "b"].write(Note())
+            let error = await #expect(throws: HubError.self) {
+                try await Hub.checkRelease("shop") {
+                    ($0.processes, $0.store) = ([Almanac.self, KeptTill.self], .directory("\(path)/a"))
+                }
+            }
+            #expect(error?.message.contains("remove `history`") == true)
+        }
+    }
 }

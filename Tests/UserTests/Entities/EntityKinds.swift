@@ -76,7 +76,6 @@ distributed actor Diary: Entity, Journaled {
     var state: [Int] = []
 
     distributed var entries: [Int] { state }
-    distributed func scribble() { state.append(0) }
 
     /// - Returns: whether the state stayed in its memory.
     @discardableResult

@@ -75,6 +75,72 @@ private distributed actor Retyped: Entity {
 
 private distributed actor Trolley: Entity {
     var state = First.State()
+    distributed func items() -> [String] { state.items }
+}
+
+private protocol Ban: Codable, Sendable {
+    init()
+    var reason: String? { get set }
+}
+
+private struct BlockedFor: Ban {
+    var name = "", blockedFor: String?
+    var reason: String? {
+        get { blockedFor }
+        set { blockedFor = newValue }
+    }
+}
+
+private struct BlockReason: Ban {
+    var name = "", reason: String?
+}
+
+private struct Bans<Value: Ban>: Codable {
+    enum Phase: Codable { case none, some(Value) }
+    var top = Value(), list: [Value] = [], phase = Phase.none
+
+    mutating func block(in place: String) {
+        var ban = Value()
+        ban.reason = "fraud"
+        if place == "top" { top = ban } else if place == "list" { list = [ban] } else { phase = .some(ban) }
+    }
+}
+
+private distributed actor OldPatron: Entity {
+    static var kind: ProcessKind { "Patron" }
+    var state = Bans<BlockedFor>()
+    distributed func block() { state.block(in: key) }
+    distributed func look() {}
+}
+
+private distributed actor NewPatron: Entity {
+    static var kind: ProcessKind { "Patron" }
+    var state = Bans<BlockReason>()
+    distributed func block() { state.block(in: key) }
+    distributed func look() {}
+}
+
+private distributed actor OldGuard: Journaled {
+    static var kind: ProcessKind { "Guard" }
+    static var saving: CopyPace { .synchronous }
+    private var ban = BlockedFor()
+    init(_ reason: String?, actorSystem: HubActorSystem) {
+        self.actorSystem = actorSystem
+        ban.reason = reason
+    }
+    distributed func block() throws { try record(BlockedFor(blockedFor: "fraud")) }
+    func apply(_ change: BlockedFor) { ban.name = "" }
+    func prepareHandoverState() -> BlockedFor { ban }
+    func alterHandoverState(_ received: BlockedFor) { ban = received }
+}
+
+private distributed actor NewGuard: Journaled {
+    static var kind: ProcessKind { "Guard" }
+    init(_: String?, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed func block() throws {}
+    func apply(_ change: BlockReason) {}
+    func prepareHandoverState() -> BlockReason { BlockReason() }
+    func alterHandoverState(_ received: BlockReason) {}
 }
 
 @Suite("Entities in a new release", .live)
@@ -146,17 +212,67 @@ struct EntityReleaseTests {
         }
     }
 
-    @Test("the entities of a renamed type are counted in a warning")
-    func renamedType() async throws {
-        let book = Logbook()
-        try await withTestCluster(nodes: 1, store: .shared, options: .init(logger: book.logger)) {
-            $0.processes = [First.self]
+    @Test(
+        "a renamed type is refused until the old kind is declared, and a rollback never is",
+        arguments: FullRun.cases([TestStore.shared, .perNode]))
+    func renamedType(store: TestStore) async throws {
+        try await withTestCluster(nodes: 1, store: store, configure: { $0.processes = [First.self] }) { cluster in
+            _ = try await cluster.hub[First.self, "a"].add("tea")
+            for _ in 0..<2 {
+                try await cluster.advance(by: .seconds(200))
+                try await cluster.deploy { $0.processes = [Trolley.self] }
+                let error = await #expect(throws: HubError.self) { try await cluster.hub[Trolley.self, "a"].items() }
+                #expect(error?.code == .startFailed && error?.message.contains(#"ProcessKind { "Basket" }"#) == true)
+                await #expect(throws: HubError.self) { try await cluster.hub.query(Trolley.self).count() }
+            }
+            try await cluster.deploy { ($0.processes, $0.ignoredKinds) = ([Trolley.self], ["Basket"]) }
+            #expect(try await cluster.hub[Trolley.self, "a"].items() == [])
+            try await cluster.deploy { ($0.processes, $0.ignoredKinds) = ([First.self], []) }
+            #expect(try await cluster.hub[First.self, "a"].add("jam") == ["tea", "jam"])
+        }
+    }
+
+    @Test(
+        "a renamed optional is refused at any depth, also by the check of a release, and a rollback is not",
+        arguments: FullRun.cases(["list", "top", "phase"]))
+    func renamedOptional(place: String) async throws {
+        let store = MemoryStore()
+        try await withTestCluster(nodes: 1) {
+            ($0.processes, $0.store) = ([OldPatron.self], store)
         } body: { cluster in
-            for key in ["a", "b", "c"] { _ = try await cluster.hub[First.self, key].add("tea") }
-            try await cluster.hub.stop("Basket:b")
+            try await cluster.hub[OldPatron.self, place].block()
             try await cluster.advance(by: .seconds(200))
-            try await cluster.deploy { $0.processes = [Trolley.self] }
-            try await eventually { book.lines.contains { $0.contains("2 stored entities of the kind Basket") } }
+            await #expect(throws: ReleaseRefused.self) {
+                try await Hub.checkRelease(cluster.hub.id) { ($0.processes, $0.store) = ([NewPatron.self], store) }
+            }
+            try await cluster.deploy { ($0.processes, $0.store) = ([NewPatron.self], store) }
+            let error = await #expect(throws: HubError.self) { try await cluster.hub[NewPatron.self, place].look() }
+            #expect(error?.message.contains(#".blockedFor", to: "reason")"#) == true)
+            try await cluster.hub[NewPatron.self, "new"].block()
+            try await cluster.advance(by: .seconds(200))
+            try await cluster.deploy { ($0.processes, $0.store) = ([OldPatron.self], store) }
+            for key in [place, "new"] { try await cluster.hub[OldPatron.self, key].look() }
+        }
+    }
+
+    @Test(
+        "another process's state, or a journal's change, is refused if it would lose a property",
+        arguments: [("fraud", "stateVersion"), (nil, "changeVersion")])
+    func wouldLose(reason: String?, remedy: String) async throws {
+        let store = MemoryStore()
+        try await withTestCluster(nodes: 1) {
+            ($0.processes, $0.store) = ([OldGuard.self], store)
+        } body: { cluster in
+            try await cluster.hub.process("g", as: OldGuard.self, orStart: reason, idle: .seconds(60)).block()
+            try await cluster.crash("a")
+        }
+        try await withTestCluster(nodes: 1) {
+            ($0.processes, $0.store) = ([NewGuard.self], store)
+        } body: { cluster in
+            let error = await #expect(throws: HubError.self) {
+                try await cluster.hub.process("g", as: NewGuard.self).block()
+            }
+            #expect(error?.message.contains("it has blockedFor") == true && error?.message.contains(remedy) == true)
         }
     }
 }

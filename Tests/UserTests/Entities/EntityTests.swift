@@ -34,6 +34,22 @@ struct EntityTests {
         }
     }
 
+    @Test("a key that is not in NFC creates no entity, but reaches one that exists", arguments: Keeping.tried)
+    func spelling(keeping: Keeping) async throws {
+        try await keeping.run([Jar.self]) { cluster in
+            try await cluster.jar("Jos\u{E9}").perform([.add(1)])
+            let jar = cluster.jar("Jose\u{301}")
+            let error = await #expect(throws: HubError.self) { try await jar.sum }
+            #expect(error?.code == .invalidName && error?.message.contains("NFC") == true)
+            var stored = Child(Jar.self, id: jar.id.child, NoArguments())
+            stored.idle = .seconds(60)
+            try await cluster.hub.start([stored]).result.get()
+            try await jar.perform([.add(2)])
+            try await cluster.advance(by: .seconds(600))
+            #expect(try await jar.sum == 2)
+        }
+    }
+
     @Test("a call that throws leaves no change, timer, send, event or stop", arguments: [TestStore.none, .perNode])
     func allOrNothing(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store, configure: { $0.processes = [Jar.self] }) { cluster in
@@ -63,7 +79,7 @@ struct EntityTests {
 
     @Test("a call that throws also undoes the key of a call-back, and the send of a task that it has detached")
     func innerWork() async throws {
-        try await withTestCluster(nodes: 1, configure: { $0.processes = [Jar.self, Diary.self] }) { cluster in
+        try await withTestCluster(nodes: 1, configure: { $0.processes = [Jar.self] }) { cluster in
             let (jar, other) = (cluster.jar("a"), cluster.jar("b"))
             let deeds: [Deed] = [.call(other, [.keyed("k", jar, [.add(10)])]), .detached([.send(other, [.add(1)])])]
             await #expect(throws: Declined.self) { try await jar.perform(deeds + [.decline]) }
@@ -71,10 +87,6 @@ struct EntityTests {
             try await cluster.jar("waiter").perform([.awaitSum(other, 1)])
             try await cluster.settle()
             #expect(try await [jar.sum, other.sum] == [10, 1] as [Int])
-            #if DEBUG
-                await #expect(throws: (any Error).self) { try await cluster.hub[Diary.self, "a"].scribble() }
-                #expect(try await cluster.hub[Diary.self, "a"].entries == [])
-            #endif
         }
     }
 
@@ -156,7 +168,10 @@ struct EntityTests {
 
     @Test("a blank entity that was only read in a partition does not outweigh one that changed")
     func partition() async throws {
-        try await Keeping.directories.run([Jar.self]) { cluster in
+        try await withTestCluster(store: .perNode) {
+            Keeping.directories.configuration([Jar.self])(&$0)
+            $0.partition = .divergence
+        } body: { cluster in
             _ = try await cluster.jar("a").sum
             let host = try cluster.host(of: "Jar:a")
             try await cluster.partition([host])

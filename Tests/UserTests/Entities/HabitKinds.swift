@@ -18,7 +18,7 @@ enum Habits {
         Object.self, ObjectsInArray.self, OptionalObject.self, ObjectInEnum.self, ObjectsInDictionary.self,
         LockedObject.self, BoxingWrapper.self, Tree.self, ClampingWrapper.self, Deferring.self, Trying.self, Lazy.self,
         Observing.self, OwnCoding.self, OnMainActor.self, AsyncLet.self, Detaching.self, Grouping.self, Streaming.self,
-        Inout.self, Continuing.self, FoundationValues.self,
+        Pointing.self, Inout.self, Continuing.self, FoundationValues.self,
     ]
 
     static func end(_ thenThrow: Bool) throws { if thenThrow { throw Oops() } }
@@ -116,6 +116,21 @@ enum Habits {
         }
     }
 
+    distributed actor Pointing: Habit {
+        struct State: Codable, @unchecked Sendable {  // Only its entity uses it.
+            let count = UnsafeMutablePointer<Int>.allocate(capacity: 1)
+            init() { count.initialize(to: 0) }
+            init(from decoder: any Decoder) throws { count.initialize(to: try Int(from: decoder)) }
+            func encode(to encoder: any Encoder) throws { try count.pointee.encode(to: encoder) }
+        }
+        var state = State()
+        distributed func total() async throws -> Int { state.count.pointee }
+        distributed func add(_ number: Int, thenThrow: Bool) async throws {
+            state.count.pointee += number
+            try end(thenThrow)
+        }
+    }
+
     distributed actor Tree: Habit {
         indirect enum Branch: Codable, Sendable {
             case leaf(Line)
@@ -182,7 +197,7 @@ enum Habits {
     }
 
     distributed actor Observing: Habit {
-        private var sum = 0
+        @Transient private var sum = 0
         var state: [Int] = [] { didSet { sum = state.reduce(0, +) } }
         distributed func total() async throws -> Int { sum }
         distributed func add(_ number: Int, thenThrow: Bool) async throws {

@@ -6,33 +6,6 @@ import ProcessHub
 import TestSupport
 import Testing
 
-private distributed actor Leaking: Entity {
-    var state = 0
-
-    distributed func addLater() {
-        Task {
-            let log = try context.dependency(Logbook.self)
-            while !log.lines.contains("go") { try await Task.sleep(for: .milliseconds(5)) }
-            state += 1
-            log.add("done")
-        }
-    }
-
-    distributed func count() -> Int { state }
-}
-
-private distributed actor Counting: Entity {
-    struct State: Codable { var count = 0, changes = 0 }
-    var state = State() { didSet { state.changes += 1 } }
-
-    distributed func fail() throws {
-        state.count += 1
-        throw Habits.Oops()
-    }
-
-    distributed func take(_ line: Habits.Line?) {}
-}
-
 private distributed actor Worker: Handover {
     private let jobs = AsyncStream.makeStream(of: Int.self)
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
@@ -47,7 +20,11 @@ private distributed actor Worker: Handover {
 }
 
 private distributed actor SavingAtEnd: HubProcess {
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    init(_: NoArguments, actorSystem: HubActorSystem) async throws {
+        self.actorSystem = actorSystem
+        try context.dependency(Logbook.self).add("loaded")
+    }
+
     func terminate(_ reason: TerminationReason) { try? context.dependency(Logbook.self).add("saved") }
 }
 
@@ -66,14 +43,14 @@ private distributed actor Slow: Entity {
 struct HabitTests {
     private let log = Logbook()
 
-    private func run(_ kinds: [any HubProcess.Type], isCold: Bool = false, _ body: (TestCluster) async throws -> Void)
+    private func run(_ kinds: [any HubProcess.Type], isHot: Bool = false, _ body: (TestCluster) async throws -> Void)
         async throws
     {
         try await withTestCluster(nodes: 2, store: .shared, options: TestCluster.Options(logger: log.logger)) { [log] in
             $0.processes = kinds
             $0.dependencies[Logbook.self] = log
             $0.allowsTransactions = true
-            if isCold { $0.migration = .coldSwap }
+            if isHot { $0.migration = .hotSwap() }
         } body: {
             try await body($0)
         }
@@ -105,26 +82,6 @@ struct HabitTests {
         }
     }
 
-    @Test("a change by a task that outlives its call is named by the next call or sleep", arguments: [true, false])
-    func leakingTask(sleeps: Bool) async throws {
-        try await run([Leaking.self]) { cluster in
-            try await cluster.hub[Leaking.self, "a"].addLater()
-            log.add("go")
-            try await eventually { log.lines.contains("done") }
-            if sleeps { try await cluster.advance(by: .seconds(600)) }
-            if !sleeps { #expect(try await cluster.hub[Leaking.self, "a"].count() == 1) }
-            #expect(isLogged("outside its calls", "Leaking", "activity"))
-        }
-    }
-
-    @Test("an observer that changes the state is named, and so is a class among the arguments")
-    func observer() async throws {
-        try await run([Counting.self]) { cluster in
-            await #expect(throws: RemoteError.self) { try await cluster.hub[Counting.self, "a"].fail() }
-            #expect(isLogged("an observer", "Counting") && isLogged("take(_:) passes the class Line"))
-        }
-    }
-
     @Test("a run() whose stream has ended with a failed move is named")
     func endedStream() async throws {
         try await run([Worker.self]) { cluster in
@@ -136,12 +93,15 @@ struct HabitTests {
         }
     }
 
-    @Test("a process that saves in terminate is told of the cold swap", arguments: [false, true])
-    func savingAtEnd(isCold: Bool) async throws {
-        try await run([SavingAtEnd.self], isCold: isCold) { cluster in
+    @Test(
+        "a process without Handover ends before its successor loads, unless a hot swap is chosen",
+        arguments: [false, true])
+    func savingAtEnd(isHot: Bool) async throws {
+        try await run([SavingAtEnd.self], isHot: isHot) { cluster in
             _ = try await cluster.hub.start(SavingAtEnd.self, id: "s")
             try await cluster.leave(cluster.host(of: "s"))
-            #expect(log.lines.contains("saved") && isLogged("SavingAtEnd", ".coldSwap") == !isCold)
+            let steps = log.lines.filter(["loaded", "saved"].contains)
+            #expect(steps == (isHot ? ["loaded", "loaded", "saved"] : ["loaded", "saved", "loaded"]))
         }
     }
 

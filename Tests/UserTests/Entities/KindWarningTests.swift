@@ -14,27 +14,10 @@ private distributed actor Careless: Handover {
 
     distributed func next() { count += 1 }
 
-    distributed func blunder() async throws {
-        try await schedule("t", after: .seconds(600)) {
-            try? await $0.next()
-            try? await $0.next()
-        }
-        throw Declined()
-    }
+    distributed func blunder() throws { throw Declined() }
 
     func prepareHandoverState() -> Int { count }
     func alterHandoverState(_ received: Int) { count = received }
-}
-
-private distributed actor Forgetful: HubProcess {
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-    distributed func ping() {}
-}
-
-private distributed actor Cache: HubProcess {
-    static var ignoredWarnings: Set<KindWarning> { [.wakesEmpty] }
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-    distributed func ping() {}
 }
 
 private distributed actor Crowded: Entity {
@@ -62,7 +45,10 @@ struct KindWarningTests {
         _ configure: (inout HubConfiguration) -> Void, body: @escaping @Sendable (Hub) async throws -> Void
     ) async throws {
         let node = Node(name: "a", logger: log.logger)
-        let hub = try Hub("h", on: node, configure)
+        let hub = try Hub("h", on: node) {
+            $0.store = .memory
+            configure(&$0)
+        }
         try await node.run { try await body(hub) }
     }
 
@@ -71,7 +57,7 @@ struct KindWarningTests {
     @Test("each mistake is logged once, with its kind")
     func mistakes() async throws {
         try await run {
-            ($0.processes, $0.redundancy) = ([Careless.self, Jar.self, Notebook.self], .replicated(2))
+            $0.processes = [Careless.self, Jar.self, Notebook.self]
         } body: { hub in
             let careless = try await hub.start(Careless.self, id: "c")
             for _ in 1...2 { try? await careless.blunder() }
@@ -80,22 +66,8 @@ struct KindWarningTests {
                 while count(".changingRead", "next()") == 0 { try await careless.next() }
             #endif
         }
-        for name in ["noStore", "notReplicated", "secondCall", "unregisteredError"] {
-            #expect([count(name), count(name, "Careless")] == [1, 1], "\(name)")
-        }
+        #expect([count("unregisteredError"), count("unregisteredError", "Careless")] == [1, 1])
         #expect(count("Careless loses all its state") == 1)
-        #expect(count("Jar loses no answered call, while a replica lives") == 1)
-    }
-
-    @Test("a sleeper without a state is warned of, unless it means that")
-    func sleepers() async throws {
-        try await run {
-            ($0.processes, $0.store) = ([Forgetful.self, Cache.self], MemoryStore())
-        } body: { hub in
-            try await hub.process("f", as: Forgetful.self, orStart: .init(), idle: .seconds(60)).ping()
-            try await hub.process("c", as: Cache.self, orStart: .init(), idle: .seconds(60)).ping()
-        }
-        #expect([count("wakesEmpty"), count("wakesEmpty", "Forgetful", "Handover")] == [1, 1])
     }
 
     @Test("an entity may not have concurrent turns, guided distribution or a run() that changes its state")

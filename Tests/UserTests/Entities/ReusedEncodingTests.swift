@@ -7,56 +7,46 @@ import Synchronization
 import TestSupport
 import Testing
 
-/// Its encoding is different each time.
-struct Stamped: Codable, Sendable {
+/// Its encoding reads a clock, with the keys that Swift makes.
+private struct Stamped: Codable {
     static let clock = Mutex(0)
-
-    init() {}
-    init(from decoder: any Decoder) {}
+    var time = 0
 
     func encode(to encoder: any Encoder) throws {
-        try Self.clock.withLock { clock in
-            clock += 1
-            return clock
-        }.encode(to: encoder)
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(Self.clock.withLock { $0 }, forKey: .time)
     }
 }
 
-distributed actor StampBook: Entity {
-    var state: [Stamped] = []
+/// Its encoding has another order each time.
+private struct Shuffled: Codable {
+    var a = 1, b = 2, c = 3
 
-    distributed func add() -> Int {
-        state.append(Stamped())
-        return state.count
-    }
+    func encode(to encoder: any Encoder) throws { try ["a": a, "b": b, "c": c].encode(to: encoder) }
 }
 
-distributed actor CarefulStampBook: Entity {
-    // Doc: LargeState.md
-    static var reusesEncoding: Bool { false }
-    // Doc: end
-    var state: [Stamped] = []
+private distributed actor StampBook: Entity {
+    struct State: Codable { var stamps: [Stamped] = [], shuffled: [Shuffled] = [] }
+    var state = State()
 
-    distributed func add() -> Int {
-        state.append(Stamped())
-        return state.count
+    distributed func add() {
+        state.stamps.append(Stamped())
+        state.shuffled.append(Shuffled())
     }
+    distributed func times() -> [Int] { state.stamps.map(\.time) }
 }
 
 @Suite struct ReusedEncodingTests {
-    @Test("a test cluster finds an encoding that depends on more than the value, and a kind can opt out")
+    @Test("an encoding that reads the time is saved anew, and one whose order varies fails no call")
     func impure() async throws {
-        try await withTestCluster(
-            store: .shared, configure: { $0.processes = [StampBook.self, CarefulStampBook.self] }
-        ) { cluster in
-            let error = await #expect(throws: HubError.self) {
-                for _ in 1...3 { _ = try await cluster.hub[StampBook.self, "a"].add() }
+        try await withTestCluster(store: .shared, configure: { $0.processes = [StampBook.self] }) { cluster in
+            for time in 1...20 {
+                Stamped.clock.withLock { $0 = time }
+                try await cluster.hub[StampBook.self, "a"].add()
             }
-            #expect(error?.message.contains("reusesEncoding") == true)
-            for count in 1...3 {
-                let answer = try await cluster.hub[CarefulStampBook.self, "a"].add()
-                #expect(answer == count)
-            }
+            try await cluster.crash(cluster.host(of: "StampBook:a"))
+            let times = try await cluster.hub[StampBook.self, "a"].times()
+            #expect(times == Array(repeating: 20, count: 20))
         }
     }
 }

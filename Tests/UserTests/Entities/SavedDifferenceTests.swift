@@ -138,6 +138,16 @@ struct SavedDifferenceTests {
         }
     }
 
+    @Test("a state that is too large for a transaction is so too while it is saved as differences")
+    func tooLarge() async throws {
+        try await Stage.run(size: 1_000_000, transacts: true) { stage in
+            let error = await #expect(throws: HubError.self) {
+                try await stage.cluster.hub.transaction(from: stage.forum) { try await $0.post("t", andTo: "b") }
+            }
+            #expect(error?.code == .tooLarge)
+        }
+    }
+
     @Test("a crash at any save loses no post", .needs(.fullRun))
     func everySave() async throws {
         try await withCrashAtEverySave {

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Foundation
+import HubEtcd
 import HubPostgres
+import HubSQLite
 import ProcessHub
+import TestEtcd
 import TestPostgres
 import TestSupport
 import Testing
@@ -54,7 +57,31 @@ struct KeptStores {
         #endif
     }
 
-    private func run(_ check: Check, store: (inout HubConfiguration) -> Void) async throws {
+    func sqlite(_ check: Check) async throws {
+        #if SQLite
+            let folder = FileManager.default.temporaryDirectory.appending(path: "kept-\(UUID().uuidString)")
+            try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+            defer { try? FileManager.default.removeItem(at: folder) }
+            let file = folder.appending(path: "hub.sqlite")
+            try FileManager.default.copyItem(at: kept.appending(path: "hub.sqlite"), to: file)
+            let store = try SQLiteStore(file.path)
+            try await run(check, keepsHistories: false) { $0.store = store }
+        #endif
+    }
+
+    func etcd(_ check: Check) async throws {
+        struct Dump: Decodable { let kvs: [[String: String]] }
+        let server = try await EtcdServer()
+        defer { server.end() }
+        for pair in try JSONDecoder().decode(Dump.self, from: Data(contentsOf: kept.appending(path: "etcd.json"))).kvs {
+            let put = #"{"key": "\#(pair["key"] ?? "")", "value": "\#(pair["value"] ?? "")"}"#
+            try #require(server.post("kv/put", put)["header"] != nil)
+        }
+        try await run(check, keepsHistories: false) { $0.store = .etcd(server.endpoints) }
+    }
+
+    private func run(_ check: Check, keepsHistories: Bool = true, store: (inout HubConfiguration) -> Void) async throws
+    {
         let arrivals = Logbook()
         try await GuideCluster.run(["a"]) { node in
             try Hub("chronicles", on: node) {
@@ -63,6 +90,7 @@ struct KeptStores {
                 $0.dependencies[Chronicle.Arrival.self] = .init { arrivals.add($0) }
                 store(&$0)
                 configure(&$0)
+                if !keepsHistories { $0.processes.removeAll { $0 == KeptDiary.self || $0 == KeptShelf.self } }
             }
         } body: { hubs in
             try await check(hubs[0], arrivals)

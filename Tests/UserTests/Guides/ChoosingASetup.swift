@@ -11,7 +11,7 @@ enum ChoosingASetupGuide {
         let hub = try Hub("games", on: node) {
             $0.processes = [Game.self]
             $0.redundancy = .replicated(2)
-            $0.partition = .majority(initialSize: 3)
+            $0.store = .memory
         }
         // Doc: end
         return hub
@@ -22,8 +22,6 @@ enum ChoosingASetupGuide {
         let hub = try Hub("invoices", on: node) {
             $0.processes = [Invoice.self]
             $0.store = .directory("/var/lib/shop")
-            $0.partition = .majority(initialSize: 3)
-            $0.waitsForMissingMembers = true
         }
         // Doc: end
         return hub

@@ -59,11 +59,10 @@ struct ErasingAUserTests {
         distributed func step() async throws {
             let hub = context.hub
             try await hub.erase(Customer.self, key)
-            let rooms = try await hub.query(Room.self).where(\.authors, contains: key).keys().items
+            let rooms = try await hub.query(Room.self).where(\.authors, contains: key).limit(100).keys().items
             for room in rooms { try await hub[Room.self, room].forget(key) }
             let orders = hub.query(Order.self).where(\.user == key)
             guard try await orders.eraseAll() == 0, rooms.isEmpty else { return try await begin() }
-            try await orders.eraseAll(includingStopped: true)
             state = true
         }
     }

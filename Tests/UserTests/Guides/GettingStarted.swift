@@ -51,6 +51,7 @@ enum GettingStartedGuide {
     static func hub(on node: Node, _ stock: any Stock) throws -> Hub {
         try Hub("shop", on: node) { hub in
             hub.processes += [Checkout.self]
+            hub.store = .memory
             hub.dependencies[Stock.self] = stock
         }
     }
@@ -62,7 +63,10 @@ enum GettingStartedGuide {
         let node = Node(
             name: NodeName(name), listen: .loopback(ports[name] ?? 0),
             discovery: .seeds(ports.values.map { "127.0.0.1:\($0)" }))
-        let hub = try Hub("shop", on: node) { $0.processes = [Cart.self] }
+        let hub = try Hub("shop", on: node) {
+            $0.processes = [Cart.self]
+            $0.store = .directory(".data/\(name)")
+        }
 
         try await node.run {
             let cart = hub[Cart.self, "ada"]

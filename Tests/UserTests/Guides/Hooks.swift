@@ -26,7 +26,7 @@ enum HooksGuide {
             $0.hooks = [
                 .on(.preClusterJoin, id: "log") { print("\($0.name) joins") },
                 .on(.childrenMigrated, id: "log") { print($0.children, "moved to", $0.to) },
-                .on(.childQuarantined, id: "page", priority: 10) {
+                .on(.childKeepsFailing, id: "page", priority: 10) {
                     try await page("\($0.child) failed \($0.failures) times")
                 },
             ]

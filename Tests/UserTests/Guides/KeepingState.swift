@@ -38,7 +38,7 @@ private typealias Invoice = KeepingStateGuide.Invoice
 
 // Doc: WhatSurvives.md
 extension Invoice {
-    static var saving: CopyPace { .synchronous }
+    static var saving: CopyPace { .every(.seconds(1)) }
 }
 // Doc: end
 

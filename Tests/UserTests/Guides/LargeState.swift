@@ -15,17 +15,9 @@ enum LargeStateGuide {
         // Doc: end
     }
 
-    distributed actor Stamped: Entity {
-        // Doc: LargeState.md
-        static var reusesEncoding: Bool { false }
-        // Doc: end
-        var state = 0
-    }
-
     // Doc: LargeState.md
     distributed actor Ledger: Journaled {
         enum Change: Codable, Sendable { case booked(Entry) }
-        static var saving: CopyPace { .synchronous }
         private var entries: [Entry] = []
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 

@@ -70,7 +70,7 @@ enum LiveListsGuide {
         // Doc: Timers.md
         configuration.jobs = [
             Job("drop empty orders", every: DateComponents(hour: 3), in: .gmt, deadline: .seconds(600)) { hub in
-                let empty = hub.query(Order.self).where(\.total == 0)
+                let empty = hub.query(Order.self).where(\.total == 0).limit(100)
                 while case let keys = try await empty.keys().items, !keys.isEmpty {
                     for key in keys { try await hub[Order.self, key].dropIfEmpty() }
                 }

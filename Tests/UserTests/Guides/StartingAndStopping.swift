@@ -88,6 +88,13 @@ enum StartingAndStoppingGuide {
 }
 
 extension Room {
+    // Doc: StartingAndStopping.md
+    static func configure(restarts: inout RestartSettings) {
+        restarts.giveUpAfter = 5
+        restarts.window = .seconds(60)
+    }
+    // Doc: end
+
     distributed func close() async throws {
         try await context.hub.stop("annex")
         context.stop()

@@ -18,6 +18,33 @@ enum StateHandoverGuide {
     }
     // Doc: end
 
+    struct Devices: Sendable {
+        struct Connection {
+            let readings: AsyncStream<Int>
+            func close() {}
+        }
+
+        func connect(to id: ChildID) async throws -> Connection { Connection(readings: AsyncStream { _ in }) }
+    }
+
+    distributed actor Meter: Handover {
+        struct Disconnected: Error {}
+        private var total = 0
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        // Doc: StateHandover.md
+        func run() async throws {
+            let connection = try await context.dependency(Devices.self).connect(to: id.child)
+            defer { connection.close() }
+            for try await reading in connection.readings { total += reading }
+            throw Disconnected()  // the hub restarts the process
+        }
+        // Doc: end
+
+        func prepareHandoverState() -> Int { total }
+        func alterHandoverState(_ received: Int) { total = received }
+    }
+
     static func hub(on node: Node) throws -> Hub {
         let hub = try Hub("carts", on: node) {
             $0.processes = [Cart.self]

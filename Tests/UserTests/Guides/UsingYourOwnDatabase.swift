@@ -41,7 +41,6 @@ enum OwnDatabaseGuide {
         struct Away: Error {}
         private var rows: [ChildID: (lines: [String], epoch: Epoch)] = [:]
         var isAway = false
-        var saves = 0
 
         func lines(of id: ChildID) throws -> [String] {
             if isAway { throw Away() }
@@ -49,7 +48,6 @@ enum OwnDatabaseGuide {
         }
 
         func save(_ lines: [String], of id: ChildID, under epoch: Epoch) async {
-            saves += 1
             guard (try? await Task.sleep(for: .milliseconds(40))) != nil, !isAway else { return }
             if let row = rows[id], row.epoch > epoch { return }
             rows[id] = (lines, epoch)
@@ -81,13 +79,6 @@ struct OwnDatabaseTests {
             $0.processes = [Order.self]
             $0.dependencies[OwnDatabaseGuide.Database.self] = database
         } body: { cluster in
-            let brief = try cluster.hub.process("o-1", as: Order.self, orStart: .init(), idle: .seconds(60))
-            #expect(try await brief.add("a line") == 1)
-            // The next call comes while it saves itself.
-            async let slept: Void = cluster.advance(by: .seconds(60))
-            try await eventually { await database.saves == 1 }
-            #expect(try await brief.add("a line") == 2)
-            try await slept
             let order = try cluster.hub.process("o-2", as: Order.self, orStart: .init())
             #expect(try await order.add("first") == 1)
             try await cluster.hub.stop("o-2")

@@ -105,9 +105,9 @@ struct BulkTests {
             state.byNumber = [-1: "é\n\""]
             for number in 0..<12 { try await hub.importEntity(Item.self, "a:\(number)", state: state) }
             try await hub.importEntity(Item.self, "b", state: .init(shop: "b"))
-            let matches = hub.query(Item.self).where(\.shop == "a").limit(1)
+            let matches = hub.query(Item.self).where(\.shop == "a").limit(12)
             #expect(try await matches.export(to: file.path) == 12)
-            #expect(try await matches.limit(12).eraseAll() == 12)
+            #expect(try await matches.eraseAll() == 12)
             #expect(try await hub.query(Item.self).keys().items == ["b"])
             #expect(try await hub.history(of: Item.self, "a:0").entries.isEmpty)
 

@@ -96,8 +96,9 @@ struct ExactImportTests {
             ("key,at\n1,0001-01-01T00:00:00Z", Row(at: .distantPast)),
             (#"key,tags\#n1,"{a,""b \"" c"",""NULL""}""#, Row(tags: ["a", "b \" c", "NULL"])),
             ("key,note,limit,tags\n1,\"\",\"\",{}", Row(note: "")),
-            ("key,note,limit\n1,NULL,", Row(note: "NULL")),
-            ("\"key\",\"note\",\"name\"\n\"1\",\"\",\"\\N\"", Row(name: "\\N")),
+            ("key,note,limit\n1,\"NULL\",", Row(note: "NULL")),
+            ("\"key\",\"note\"\n\"1\",\"\"", Row()),
+            ("# key\nKey:,Is on?,(Name)\n1,t,Ada", Row(name: "Ada", isOn: true)),
             (#"{"key":1,"name":7,"is_on":1,"state":"CA"}"#, Row(name: "7", isOn: true, state: "CA")),
             (#"{"key":"1","state":"CA"}"#, Row(state: "CA")),
             (
@@ -135,6 +136,47 @@ struct ExactImportTests {
             [("key;score;count\n1;1.250;12,000", Row(count: 12_000, score: 1.25))], .init(decimalMark: .point))
     }
 
+    @Test("options say what null is, rename and skip columns, and give the zone")
+    func moreOptions() async throws {
+        var options = ImportOptions()
+        options.null = ""
+        try await expect([("key,note,limit\n1,NULL,", Row(note: "NULL"))], options)
+        options.null = "NULL"
+        try await expect([("key,note,limit\n1,NULL,", Row()), ("key,note,limit\n1,,NULL", Row(note: ""))], options)
+        options.timeZone = "Europe/Berlin"
+        let midnight = Date(timeIntervalSince1970: 1_772_578_800)
+        let times = [("", 0.0), (" 09:30:00.5", 34_200.5), ("T00:00Z", 3_600)]
+        try await expect(times.map { ("key,at\n1,2026-03-04\($0)", Row(at: midnight + $1)) }, options)
+        try await run { hub throws in
+            for time in ["2026-03-29 02:30", "2026-10-25 02:30"] {
+                let error = await #expect(throws: HubError.self) {
+                    try await hub.importText("key,at\n1,\(time)", as: Sheet.self, options)
+                }
+                #expect(error?.message.contains("skip or repeat") == true)
+            }
+        }
+        options.columns = ["Handle": "key", "body html": "note"]
+        options.skippedColumns = ["Name", "*"]
+        let files = [
+            "Handle,Body (HTML),Name,state ($),Vendor\n1,b,Total,CA,x",
+            #"{"handle":1,"Body (HTML)":"b","state":"CA","x":[]}"#,
+        ]
+        try await expect(files.map { ($0, Row(state: "CA", note: "b")) }, options)
+    }
+
+    @Test("UUIDs in keys and texts get the program's spelling, and an export keeps its own")
+    func uuids() async throws {
+        try await run { hub throws in
+            var options = ImportOptions()
+            options.uuidCase = .upper
+            try await hub.importText("key,note\n\(Self.uuid),\(Self.uuid)", as: Sheet.self, options)
+            try await hub.importText(#"{"key":"\#(Self.uuid)","state":{},"stateVersion":1}"#, as: Sheet.self)
+            let found = try await hub.query(Sheet.self).states().items
+            #expect(found.map(\.key) == [Self.uuid.uppercased(), Self.uuid] && found[0].state.note == found[0].key)
+        }
+    }
+
+    private static let uuid = "0b7e3f52-9c1d-4a6e-8f20-5d3c2b1a0e9f"
     private static let refusals = [
         ("key;sum\n1;1.250", "line 2: sum: \"1.250\" is not a valid Decimal: it could be 1.25 or 1250"),
         ("key\tscore\n1\t1,250", "could be 1250 or 1.25"),
@@ -151,12 +193,21 @@ struct ExactImportTests {
         ("key,count\n1,", "not optional"),
         ("key,at\n1,2026-02-30T09:30:00Z", "no such day"),
         ("key,at\n1,2026-03-04", "a time and a zone"),
-        ("key,at\n1,2026-03-04 09:30:00 CST", "a time and a zone"),
+        ("key,at\n1,2026-03-04 09:30:00 CST", "write an offset"),
+        ("key,at\n1,2026-03-04 09:30", "--time-zone"),
+        ("key,at\n1,-infinity", "cannot be infinite"),
+        ("key,note,limit\n1,NULL,", "note: \"NULL\" may be a database's null; pass --null"),
+        ("\"key\",\"note\"\n\"1\",\"null\"", "--null"),
+        ("key\nacme.\(uuid)", "--uuid-case"),
+        (#"{"key":"\#(uuid)","state":{}}"#, "--uuid-case"),
+        ("key\nJose\u{301}", "line 2: key: it is not in Unicode's form NFC"),
+        ("key,a,b\n1,2,3", "--skip HEADER. The same goes for \"b\""),
+        (#"{"key":{"$oid":"65f1"}}"#, "key: it is an object with \"$oid\""),
         ("key,tags\n1,\"{a,NULL}\"", "tags[1]: null"),
         ("key,place\n1,\"{\"\"rent\"\":1,\"\"rant\"\":2}\"", "no property place.rant"),
         ("key,plan\n1,free.", "plan: \"free.\" is not a valid Plan"),
         ("key,note\n1,\\N", "note: \"\\N\" may be a database's null"),
-        ("key,name,note\n1,NULL,NULL", "note: \"NULL\" may be a database's null"),
+        ("key,name,note\n1,NULL,NULL", "name: \"NULL\" may be a database's null"),
         ("key\tname\n1\ta\\nb", "escape"),
         ("key,name\n1 ,Ada", "key: \"1 \" begins or ends with a space"),
         ("key,name\n1.23457E+15,Ada", "rounded"),

@@ -118,7 +118,9 @@ struct PostgresImportTests {
             try await withTestCluster(nodes: 1, store: .shared) {
                 $0.processes = [Copy.self]
             } body: { cluster throws in
-                try await cluster.hub.importText(text, as: Copy.self, ImportOptions(keyColumn: "id"))
+                var options = ImportOptions(keyColumn: "id")
+                options.null = ""
+                try await cluster.hub.importText(text, as: Copy.self, options)
                 let found = try await cluster.hub.query(Copy.self).limit(rows.count).states().items
                 #expect(found.count == rows.count, "\(export)")
                 for item in found { #expect(item.state == Int(item.key).map { rows[$0] }, "\(export)") }

@@ -129,7 +129,7 @@ struct QueryTests {
             let isPooled = ProcessInfo.processInfo.environment["PHUB_QUERY_POOLER"] != nil
             let address = server.address(port: isPooled ? try await server.startPooler() : nil)
             try await withTestCluster(nodes: 2) {
-                $0.processes = [Sampled.self]
+                $0.processes = [Sampled.self, Tally.self]
                 $0.store = .postgres(address)
             } body: { cluster in
                 try await compare(in: cluster, queries: 50) { round in
@@ -149,8 +149,33 @@ struct QueryTests {
                 #expect(
                     try await server.execute("\(entries) from process_hub_records")
                         == server.execute("select count(*) from process_hub_entries"))
+                try await checkWhole(in: cluster)
             }
         #endif
+    }
+
+    @Test("without a limit, a query and a live list have all matches or fail, and `after:` makes pages")
+    func whole() async throws {
+        try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [Tally.self] }) {
+            try await checkWhole(in: $0)
+        }
+    }
+
+    private func checkWhole(in cluster: TestCluster) async throws {
+        for key in 1...150 { try await cluster.hub[Tally.self, "\(key)"].note("a") }
+        let query = cluster.hub.query(Tally.self).where(\.count == 1)
+        let (states, fields) = (try await query.states(), try await query.fields(\.count))
+        #expect(states.items.count == 150 && states.next == nil && fields.items.count == 150)
+        #expect(try await query.keys().items == states.items.map(\.key))
+        let first = try await query.keys(after: nil)
+        let second = try await query.keys(after: first.next)
+        #expect(first.items.count == 100 && second.items.count == 50)
+        #expect(try await query.liveKeys().first { _ in true }?.items.count == 150)
+
+        for key in 1...20 { try await cluster.hub[Tally.self, "\(key)"].note(String(repeating: "x", count: 900_000)) }
+        let large = cluster.hub.query(Tally.self).where(\.count == 2)
+        let error = await #expect(throws: HubError.self) { try await large.liveStates().first { _ in true } }
+        #expect(error?.code == .tooLarge && error?.message.contains("`limit`") == true)
     }
 
     @Test("a query applies journals, and wakes nothing")

@@ -92,7 +92,7 @@ enum Hooks {
                 _ = (one.child, one.epoch, one.activation, one.cause)
             },
             .on(.deactivated, id: "d") { (one: DeactivatedChild) in _ = (one.child, one.epoch, one.reason) },
-            .on(.childQuarantined, id: "e") { (one: QuarantinedChild) in _ = (one.child, one.failures) },
+            .on(.childKeepsFailing, id: "e") { (one: FailingChild) in _ = (one.child, one.failures) },
             .on(.conflictResolved, id: "f") { (one: ResolvedConflict) in _ = (one.child, one.kept, one.ended) },
             .on(.droppedAsStopped, id: "g") { (id: ChildID) in _ = id },
             .on(own, id: "h") { (number: Int) in _ = number },
@@ -107,7 +107,7 @@ enum Hooks {
             ChildrenStart(children: [child], cause: .move), ChildrenMigrated(children: [child.id], from: "a", to: "b"),
             ActivatedChild(child: child.id, epoch: epoch, activation: .fresh, cause: .start),
             DeactivatedChild(child: child.id, epoch: epoch, reason: .normal),
-            QuarantinedChild(child: child.id, failures: 5),
+            FailingChild(child: child.id, failures: 5),
             ResolvedConflict(child: child.id, kept: epoch, ended: .none),
         ]
     }

@@ -152,7 +152,7 @@ enum ReleasedConformances {
             ActivatedChild.self, ActivationCause.self, Child.self, ChildrenMigrated.self, ChildrenStart.self,
             DeactivatedChild.self, DecidedBy.self, Discovery.self, ExitReason.self, HookKey<Member>.self, Host.self,
             HubError.Code.self, Listen.self, Member.self, Member.Service.self, NodeTraits.self, PlacementView.self,
-            PlacementView.Candidate.self, QuarantinedChild.self, RegistryEntry.self, RendezvousHashing.self,
+            PlacementView.Candidate.self, FailingChild.self, RegistryEntry.self, RendezvousHashing.self,
             ResolvedConflict.self, StartOptions.self, StartOptions.ExistingPolicy.self,
             StartOptions.FailurePolicy.self, StartResult.Started.self, StartResult.Status.self, StatusDirectory.self,
             StopOptions.self, StopResult.Status.self, StopResult.Stopped.self, TLS.self, TerminationReason.self,

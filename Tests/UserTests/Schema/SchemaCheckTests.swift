@@ -8,6 +8,7 @@ import HubTesting
 import Hummingbird
 import Logging
 import ProcessHub
+import Synchronization
 import TestSupport
 import Testing
 
@@ -93,6 +94,15 @@ private struct Reorder: Activity {
     func run(_ context: ActivityContext) -> Int { 1 }
 }
 
+private distributed actor Allowance: Entity {
+    struct Terms: Codable {
+        var limit = Allowance.terms.withLock { $0.limit }, plans = [Allowance.terms.withLock { $0.plan }]
+    }
+    struct State: Codable { var id = UUID(), terms = Terms() }
+    static let terms = Mutex((limit: 0, plan: ""))
+    var state = State()
+}
+
 @Suite("The check of a schema", .live)
 final class SchemaCheckTests: Sendable {
     private struct User: Identifiable { let id: String }
@@ -135,6 +145,18 @@ final class SchemaCheckTests: Sendable {
         let failure = await check(Nested.self)
         #expect(failure.contains("books.*.author is added") && failure.contains("PHUB_ACCEPT_SCHEMA=1"), "\(failure)")
         #expect(try text == accepted)
+    }
+
+    @Test("a changed initial value is not safe, unless it differs each time")
+    func initialValues() async throws {
+        func check(limit: Int, plan: String) async -> String {
+            Allowance.terms.withLock { $0 = (limit, plan) }
+            return await self.check { $0.processes = [Allowance.self] }
+        }
+        for _ in 0..<2 { #expect(await check(limit: 10, plan: "free") == "") }
+        #expect(try text.contains("initial id = varies") && !text.contains("free"))
+        #expect(await check(limit: -1, plan: "free").contains("initial value of terms.limit: changes from 10 to -1"))
+        #expect(await check(limit: 10, plan: "paid").contains("initial value of terms.plans: changes"))
     }
 
     @Test("a missing or damaged file fails the check, and one from Windows is left as it is")

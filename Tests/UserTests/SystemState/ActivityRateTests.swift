@@ -36,12 +36,13 @@ struct ActivityRateTests {
     }
 
     struct PutOff: Activity {
-        static var retry: ActivityRetry { .attempts(3) }
+        static var retry: ActivityRetry { .attempts(2) }
         var seconds: Int
 
         func run(_ context: ActivityContext) throws {
             try context.dependency(Arrivals.self).times.withLock { $0.append(context.clock.now) }
             if context.attempt == 1 { throw RetryLater(after: .seconds(seconds), reason: "429") }
+            guard context.attempt == 2 else { throw CancellationError() }
             throw RetryLater(at: context.clock.date.addingTimeInterval(Double(seconds)))
         }
     }
@@ -137,12 +138,13 @@ struct ActivityRateTests {
             try await cluster.advance(by: .seconds(25))
             try await cluster.hub.stop(child)
             try await cluster.advance(by: .seconds(60))
-            #expect(arrivals.gaps == [.seconds(20), .seconds(20)])
+            #expect(arrivals.gaps == [.seconds(20), .seconds(20), .seconds(1)])
             try await eventually { try await cluster.hub.deadLetters().count == 1 }
         }
     }
 
-    @Test("a past time leaves the usual pause, and none exceeds a year", arguments: [(Int.min, 1), (.max, 31_536_000)])
+    @Test(
+        "a past time leaves the shortest pause, and none exceeds a year", arguments: [(Int.min, 1), (.max, 31_536_000)])
     func extremes(asked: Int, pause: Int) async throws {
         try await run(nodes: 1) { cluster, mailing in
             try await mailing.putOff(asked)

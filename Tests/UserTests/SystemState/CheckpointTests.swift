@@ -9,7 +9,7 @@ import Testing
 
 /// Tells each attempt how to end, and notes what it began with.
 private final class Prompter: Sendable {
-    enum Ending { case hangs, fails, postpones, refuses, returns, chats }
+    enum Ending { case hangs, fails, stalls, postpones, refuses, returns, chats }
     struct Refusal: Error, Codable {}
 
     let endings: [Ending]
@@ -30,6 +30,9 @@ private func write(_ context: ActivityContext) async throws -> String {
     switch prompter.endings[context.attempt - 1] {
     case .hangs: try await Task.sleep(for: .seconds(3_600))
     case .fails: throw CancellationError()
+    case .stalls:
+        try context.checkpoint(start)
+        throw CancellationError()
     case .postpones: throw RetryLater(after: .milliseconds(50))
     case .refuses: throw Prompter.Refusal()
     case .returns: break
@@ -51,6 +54,18 @@ private struct Write: Activity {
 private struct WriteBriskly: Activity {
     static var silenceDeadline: Duration? { .milliseconds(600) }
     func run(_ context: ActivityContext) async throws -> String { try await write(context) }
+}
+
+/// Copies 100 of 1 000 rows in each attempt, and fails.
+private struct Copy: Activity {
+    static var retry: ActivityRetry { .attempts(2) }
+
+    func run(_ context: ActivityContext) throws {
+        let done = try context.lastCheckpoint(as: Set<Int>.self)?.count ?? 0
+        try context.dependency(Prompter.self).beginnings.withLock { $0.append("\(done)") }
+        try context.checkpoint(Set(0..<min(done + 100, 1_000)))
+        throw CancellationError()
+    }
 }
 
 private struct Misuse: Activity {
@@ -82,6 +97,7 @@ private distributed actor Author: Entity {
     distributed func begin() async throws -> String { try await perform(Write()) { try await $0.written($1) } }
     distributed func beginBriskly() async throws { try await perform(WriteBriskly()) { try await $0.written($1) } }
     distributed func beginUnheard() async throws { try await perform(Write()) }
+    distributed func copy() async throws { try await perform(Copy()) }
     distributed func misuse() async throws { try await perform(Misuse()) { try await $0.written($1) } }
     distributed func abort(_ key: String) { cancel(activity: key) }
 
@@ -105,7 +121,7 @@ struct CheckpointTests {
         let prompter = Prompter(endings)
         try await withTestCluster(nodes: 2, store: .shared, options: TestCluster.Options(logger: log.logger)) {
             $0.processes = [Author.self]
-            $0.activities = [Write.self, WriteBriskly.self, Misuse.self]
+            $0.activities = [Write.self, WriteBriskly.self, Copy.self, Misuse.self]
             $0.dependencies[Prompter.self] = prompter
         } body: {
             try await body($0, $0.hub[Author.self, "a"], prompter)
@@ -135,9 +151,18 @@ struct CheckpointTests {
         }
     }
 
+    @Test("an activity goes on while it makes progress, and an equal set is none")
+    func progress() async throws {
+        try await run { cluster, author, prompter in
+            try await author.copy()
+            try await advance(cluster) { try await !cluster.hub.deadLetters().isEmpty }
+            #expect(prompter.begun == (0...10).map { "\($0 * 100)" } + ["1000"])
+        }
+    }
+
     @Test("the answer method reads the last one after an error or the last attempt", arguments: [false, true])
     func ends(isRefused: Bool) async throws {
-        try await run(.fails, .fails, isRefused ? .refuses : .fails) { cluster, author, _ in
+        try await run(.fails, .fails, isRefused ? .refuses : .fails, .stalls, .stalls, .stalls) { cluster, author, _ in
             _ = try await author.begin()
             #expect(
                 try await answers(of: author, in: cluster) == [isRefused ? "thrown after 123" : "given up after 123"])
@@ -191,12 +216,12 @@ struct CheckpointTests {
 
     @Test("the retry of a dead letter resumes")
     func deadLetter() async throws {
-        try await run(.fails, .fails, .fails) { cluster, author, prompter in
+        try await run(.fails, .stalls, .stalls, .stalls) { cluster, author, prompter in
             try await author.beginUnheard()
             try await advance(cluster) { try await !cluster.hub.deadLetters().isEmpty }
             let letter = try #require(try await cluster.hub.deadLetters().first)
             try await cluster.hub.retry(deadLetter: letter.id, force: true)
-            try await eventually { prompter.begun.contains("123") }
+            try await eventually { prompter.begun.starts(with: ["", "1", "1", "1", "1"]) }
         }
     }
 

@@ -78,6 +78,22 @@ struct ExactlyOnceTests {
         }
     }
 
+    @Test("a send or a key changes a process that is no entity once, even if its method throws")
+    func notUndone() async throws {
+        try await Keeping.sharedStore.run([Purse.self]) { cluster in
+            let purse = try await cluster.hub.start(Purse.self, id: "p")
+            try await cluster.hub.start(Purse.self, id: "sender").spill(purse)
+            try await eventually { try await cluster.hub.deadLetters().map(\.needsForce) == [true] }
+            for _ in 1...2 {
+                await #expect(throws: RemoteError.self) {
+                    try await withIdempotencyKey("k") { try await purse.spill() }
+                }
+            }
+            try await cluster.advance(by: .seconds(120))
+            #expect(try await purse.balance() == 98)
+        }
+    }
+
     @Test("a receiver that is stopped or keeps throwing ends in the hook, and later sends go on")
     func failures() async throws {
         let log = Logbook()

@@ -24,10 +24,13 @@ distributed actor Kiosk: Replicated {
     distributed func shut(_ isShut: Bool) { state.isShut = isShut }
     distributed func taken() -> [Int] { state.taken }
     distributed func answers() -> [String] { state.answers }
-    distributed func hang() async throws { try await Task.sleep(for: .seconds(600)) }
+    distributed func hang() async throws {
+        do { try await Task.sleep(for: .seconds(600)) } catch { throw RetryLater(after: .zero) }
+    }
 
     distributed func take(_ amount: Int) throws -> Int {
-        if state.isShut || amount < 0 { throw Shut(amount: amount) }
+        if amount < 0 { throw Shut(amount: amount) }
+        if state.isShut { throw RetryLater(after: .zero) }
         state.taken.append(amount)
         return state.taken.count
     }
@@ -388,7 +391,7 @@ struct PendingMessageTests {
             }
             var stuck: [StuckSend] = []
             try await eventually {
-                stuck = await hub.stuckSends(atLeast: .zero)
+                stuck = try await hub.stuckSends(atLeast: .zero)
                 return !stuck.isEmpty
             }
             #expect(stuck.map(\.sender) == ["payer"] && stuck[0].send.method == "hang()")

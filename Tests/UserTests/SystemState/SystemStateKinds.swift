@@ -84,9 +84,10 @@ distributed actor Alarm: Replicated {
         try context.dependency(Logbook.self).add("\(text) as \(context.callID ?? "nobody")")
         guard state.jams == 0 else {
             state.jams -= 1
-            throw Jammed()
+            throw RetryLater(after: .zero, reason: "Jammed")
         }
         state.rings.append(context.missedTicks > 0 ? "\(text)+\(context.missedTicks)" : text)
+        if text == "cracked" { throw Jammed() }
     }
 
     func prepareHandoverState() -> State { state }
@@ -129,11 +130,18 @@ distributed actor Purse: Replicated {
     }
 
     distributed func credit(_ amount: Int) throws {
-        guard amount >= 0 else { throw Short(missing: -amount) }
+        guard amount >= 0 else { throw RetryLater(after: .zero) }
         state.balance += amount
         state.credits.append(amount)
     }
 
+    /// Throws after it has changed the state.
+    distributed func spill() throws {
+        state.balance -= 1
+        throw Alarm.Jammed()
+    }
+
+    distributed func spill(_ other: Purse) async throws { try await send(to: other) { try await $0.spill() } }
     distributed func balance() -> Int { state.balance }
     distributed func credits() -> [Int] { state.credits }
     distributed func pending() -> Int { context.pendingSends.count }

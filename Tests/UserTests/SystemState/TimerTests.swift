@@ -97,7 +97,7 @@ struct TimerTests {
         }
     }
 
-    @Test("a method that throws is called again with the same id, and each failure is reported")
+    @Test("a method that asks for a retry is called again with the same id, and each failure is reported")
     func failing() async throws {
         let log = Logbook()
         try await Keeping.replicas.run([Alarm.self], log: log) { cluster in
@@ -112,6 +112,23 @@ struct TimerTests {
             try await eventually { log.lines.contains("timer x failed 3") }
             let calls = log.lines.filter { $0.hasPrefix("third") }
             #expect(calls.count == 4 && Set(calls).count == 1 && calls[0] != "third as nobody")
+        }
+    }
+
+    @Test("a method that has changed a supervised state and throws is not called again", arguments: [false, true])
+    func failingHalfway(repeats: Bool) async throws {
+        try await Keeping.replicas.run([Alarm.self], log: Logbook()) { cluster in
+            let alarm = try await cluster.hub.start(Alarm.self, id: "a")
+            if repeats {
+                try await alarm.set("cracked", every: .seconds(100))
+            } else {
+                try await alarm.set("x", after: .seconds(100), says: "cracked")
+            }
+            try await cluster.advance(by: .seconds(250))
+            #expect(try await alarm.rings().count == (repeats ? 2 : 1))
+            try await eventually {
+                try await cluster.hub.deadLetters().map(\.failed.outcome) == (repeats ? [] : [.unknown])
+            }
         }
     }
 

@@ -39,7 +39,7 @@ private distributed actor Tower: Replicated {
 struct HubClockTests {
     @Test("a loop runs once for each hour that passes, and what it changed survives a crash")
     func loop() async throws {
-        try await withTestCluster(nodes: 2) {
+        try await withTestCluster(nodes: 3) {
             $0.processes = [Tower.self]
             $0.redundancy = .replicated(2)
         } body: { cluster in

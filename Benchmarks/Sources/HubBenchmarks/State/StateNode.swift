@@ -69,7 +69,11 @@ struct StateNode: Sendable {
             if words.last?.hasSuffix("/memos") == true { $0.processes += [Memo.self] }
             if words.last?.hasSuffix("/clerks_history") == true { $0.processes += [Chronicler.self] }
             if words[0] == bystander { $0.processes = [] }
-            if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
+            $0.store = .memory
+            if Way(rawValue: words[3]) == .replicated {
+                $0.redundancy = .replicated(2)
+                $0.processes.removeAll { $0 is any Handover.Type && !($0 is any Replicated.Type) }
+            }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
             $0.allowsTransactions = Way(rawValue: words[3]) == .transacting
             $0.savesDifferences = words.last?.hasSuffix("/differences") == true

@@ -5,24 +5,50 @@ import ProcessHub
 
 /// One request to the model. It fetches the messages itself, because its properties are saved with the conversation.
 struct Ask: Activity {
-    static var deadline: Duration { .seconds(600) }
-    static var silenceDeadline: Duration? { .seconds(60) }
-    static var concurrency: Int { 200 }
-    static var retry: ActivityRetry { .attempts(8, backOff: .seconds(1) ... .seconds(20)) }
+    /// Each attempt is paid. `retry` alone would not count those that get further, or are told to wait.
+    static let mostAttempts = 8
+    static var deadline: Duration { .seconds(600) + Settings.silence }
+    static var silenceDeadline: Duration? { Settings.silence }
+    static var concurrency: Int { Settings.concurrency }
+    static var retry: ActivityRetry { .attempts(mostAttempts, backOff: .seconds(1) ... .seconds(20)) }
     static var errors: [any (Error & Codable & Sendable).Type] { [Refusal.self] }
     var conversation: String
 
     func run(_ context: ActivityContext) async throws -> Reply {
+        guard context.attempt <= Self.mostAttempts else { throw Refusal(why: "The model does not answer.") }
         let model = try context.dependency(Model.self)
         var start = try context.lastCheckpoint(as: Reply.self) ?? Reply()
         if !model.continues { start.text = "" }
         try context.report(text: start.text)
         let instructions = try await context.hub[Account.self, owner(of: conversation)].instructions()
-        let messages = try await turns(of: conversation, in: context.hub).flatMap(\.messages)
+        let messages = try await prompt(of: turns(of: conversation, in: context.hub))
         return try await model.complete([instructions] + messages, from: start) { reply, text in
             try context.checkpoint(reply)
             try context.report(text: text)
         }
+    }
+}
+
+/// The messages of these turns, in a form that strict servers take. One bad turn must not make all later ones fail.
+func prompt(of turns: [Turn]) -> [Message] {
+    turns.flatMap { turn in
+        var messages = turn.messages.filter { !$0.isEmpty }
+        for index in messages.indices { messages[index].toolCalls = messages[index].toolCalls?.map(\.repaired) }
+        // After a Stop or a failure, two messages of the user would follow each other.
+        let isUnanswered = turn.number != turns.last?.number && messages.last.map { $0.role != .assistant } == true
+        return isUnanswered ? messages + [Message(role: .assistant, content: "(No answer.)")] : messages
+    }
+}
+
+extension ToolCall {
+    /// Servers parse the calls of a prompt, and refuse broken ones, although their own model has made them.
+    fileprivate var repaired: ToolCall {
+        var call = self
+        let object = jsonObject(function.arguments) ?? [:]
+        let data = try? JSONSerialization.data(withJSONObject: object, options: [.sortedKeys, .withoutEscapingSlashes])
+        call.function.arguments = data.map { String(decoding: $0, as: UTF8.self) } ?? "{}"
+        if Tool(rawValue: function.name) == nil { call.function.name = "unknown" }
+        return call
     }
 }
 

@@ -39,7 +39,7 @@ distributed actor Conversation: Entity, Publishing {
 
     distributed func say(_ text: String) async throws {
         guard text.utf8.count <= Self.mostMessageBytes else { throw Refusal(why: "The message is too long.") }
-        guard !text.isEmpty else { throw Refusal(why: "The message is empty.") }
+        guard !text.allSatisfy(\.isWhitespace) else { throw Refusal(why: "The message is empty.") }
         guard state.turn.isOver else { throw Refusal(why: "Stop the last answer first.") }
         if state.turn.number == 0 { (state.user, state.title) = (owner(of: key), String(text.prefix(40))) }
         if state.turn.number > 0 { state.past[state.turn.number] = state.turn }
@@ -64,15 +64,18 @@ distributed actor Conversation: Entity, Publishing {
 
     distributed func answered(_ answer: SendAnswer<Reply>) async throws {
         var reply = try context.lastCheckpoint(as: Reply.self) ?? Reply()
-        reply.calls = []
         switch answer {
         case .value(let whole): reply = whole
         case .thrown(let error): state.turn.note = (error as? Refusal)?.why ?? "The request was refused."
         case .givenUp: state.turn.note = state.turn.note ?? "The model does not answer."
         }
         try await send(to: context.hub[Account.self, state.user]) { [reply] in try await $0.spend(reply.tokens) }
-        let message = Message(role: .assistant, content: reply.text, toolCalls: reply.calls.isEmpty ? nil : reply.calls)
-        try await advance(with: reply.text.isEmpty && reply.calls.isEmpty && state.turn.note != nil ? nil : message)
+        state.turn.note = state.turn.note ?? reply.note
+        // The calls of a reply that has ended early may be cut off.
+        let calls = state.turn.note != nil || reply.calls.isEmpty ? nil : reply.calls
+        let message = Message(role: .assistant, content: reply.text, toolCalls: calls)
+        if message.isEmpty { state.turn.note = state.turn.note ?? "The model has said nothing." }
+        try await advance(with: message.isEmpty ? nil : message)
     }
 
     distributed func used(_ answer: SendAnswer<String>) async throws {

@@ -53,7 +53,8 @@ func makeRouter(for hub: Hub) throws -> Router<BasicRequestContext> {
         try await turns(of: chat.key, before: number, in: hub)
     }
     try gateway.expose(LiveList<Nothing, [Heading]>("chat.all"), allow: { _, _ in true }) { _, user in
-        hub.query(Conversation.self).where(\.user == user.id).sorted(by: \.time, .descending).liveFields(\.title)
+        hub.query(Conversation.self).where(\.user == user.id).sorted(by: \.time, .descending).limit(100)
+            .liveFields(\.title)
     } show: { page, _ in
         page.items.map { key, title in Heading(id: key, title: title) }
     }

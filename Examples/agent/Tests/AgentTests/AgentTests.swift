@@ -164,6 +164,54 @@ func looping() async throws {
     }
 }
 
+@Test(
+    "a turn that ends badly says why, saves no empty message, and spoils no later one",
+    arguments: [
+        (#"{"choices":[{"delta":{"content":" "},"finish_reason":"stop"}]}"#, "said nothing"),
+        (#"{"choices":[{"delta":{"reasoning":"Hm"},"finish_reason":"length"}]}"#, "cut off"),
+        (#"{"choices":[{"delta":{"tool_calls":[{"function":{"name":"time"}}]},"finish_reason":"length"}]}"#, "cut off"),
+        (#"{"choices":[{"finish_reason":"content_filter"}]}"#, "filter"),
+        (#"{"error":{"code":402}}"#, "402"),
+    ])
+func badTurn(chunk: String, note: String) async throws {
+    let bad = stream(["data: \(chunk)\n\n", "data: [DONE]\n\n"])
+    try await withModel(first(bad, then: StandIn(pause: .zero).respond)) { model in
+        try await withAgent(model) { cluster, chat in
+            let turn = try await cluster.ask("Hello", in: chat)
+            #expect(turn.note?.contains(note) == true && turn.messages.map(\.role) == [.user])
+            #expect(try await cluster.ask("Count to 2", in: chat).messages.last?.content == "1 2 ")
+        }
+    }
+}
+
+@Test("broken arguments stay in the turn, and do not go back to the server")
+func brokenArguments() async throws {
+    try await withModel { model in
+        try await withAgent(model) { cluster, chat in
+            let turn = try await cluster.ask("Break a call", in: chat)
+            #expect(turn.note == nil && turn.messages.map(\.role) == [.user, .assistant, .tool, .assistant])
+            #expect(StandIn.fault(of: turn.messages) == "Arguments are broken.")
+            #expect(try await cluster.ask("Count to 2", in: chat).messages.last?.content == "1 2 ")
+        }
+    }
+}
+
+@Test("the agent stops after eight attempts, even if each gets further or is told to wait", arguments: [true, false])
+func givingUp(getsFurther: Bool) async throws {
+    let requests = Mutex(0)
+    try await withModel({ _, _ in
+        requests.withLock { $0 += 1 }
+        return getsFurther
+            ? stream([event(#"{"content":"a"}"#)]) : Response(status: .tooManyRequests, headers: [.retryAfter: "1"])
+    }) { model in
+        try await withAgent(model) { cluster, chat in
+            let turn = try await cluster.ask("Hello", in: chat)
+            #expect(turn.note == "The model does not answer.")
+        }
+    }
+    #expect(requests.withLock { $0 } == 8)
+}
+
 @Test("a spent budget ends each turn until the next day")
 func budget() async throws {
     try await withModel { model in

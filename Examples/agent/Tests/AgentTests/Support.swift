@@ -11,12 +11,12 @@ import Testing
 
 typealias Responder = @Sendable (Request, BasicRequestContext) async throws -> Response
 
+/// A server that is cancelled logs an error, and so does a model that fails.
+private let quiet = Logger(label: "quiet") { _ in SwiftLogNoOpLogHandler() }
+
 /// Serves these routes on a free port, and gives `body` its URL.
 func withServer(_ router: Router<BasicRequestContext>, _ body: (String) async throws -> Void) async throws {
     let (ports, opened) = AsyncStream.makeStream(of: Int.self)
-    // A server that is cancelled logs an error.
-    var quiet = Logger(label: "server")
-    quiet.logLevel = .critical
     let server = Application(
         router: router, configuration: .init(address: .hostname("127.0.0.1", port: 0)),
         onServerRunning: { opened.yield($0.localAddress?.port ?? 0) }, logger: quiet)
@@ -36,7 +36,7 @@ func withModel(_ respond: @escaping Responder = StandIn(pause: .zero).respond, _
 {
     let router = Router()
     router.post("chat/completions", use: respond)
-    try await withServer(router) { try await body(Model(url: $0)) }
+    try await withServer(router) { try await body(Model(url: $0, continues: true, logger: quiet)) }
 }
 
 func withAgent(

@@ -48,6 +48,7 @@ export type Refusal = {
 };
 
 export type ToolCall = {
+    extraContent?: { [key: string]: { [key: string]: string } };
     function: ToolCall.Function;
     id: string;
     type: string;

@@ -19,7 +19,6 @@ let hub = try Hub("auctions", on: node) {
     $0.dependencies[Bank.self] = Bank(folder: folder)
     $0.store = .directory("\(folder)/\(name)")
     $0.partition = .majority(initialSize: 3)
-    $0.waitsForMissingMembers = true
 }
 
 let router = Router()

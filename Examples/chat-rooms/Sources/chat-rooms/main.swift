@@ -19,6 +19,7 @@ let node = Node(
 let hub = try Hub("chat", on: node) {
     $0.processes = [Room.self]
     $0.activities = [AskAssistant.self]
+    $0.store = .memory
     $0.redundancy = .replicated(2)
 }
 

@@ -6,7 +6,7 @@ import ProcessHub
 /// Counts the jobs that it has done. It is what a `GenServer` is in Elixir: the initializer is `init`, and a
 /// distributed method is a `handle_call`.
 ///
-/// `Handover` lets its count move with it. Nothing else has the count, so a failure loses it.
+/// `Handover` keeps its count through a move or a failure. No other node has the count, so a crash loses it.
 distributed actor Worker: Handover {
     struct Arguments: Codable, Sendable { var queue: String }
     struct ConnectionLost: Error {}
@@ -24,8 +24,9 @@ distributed actor Worker: Handover {
     distributed func done() -> Int { jobs }
     distributed func report() -> String { "\(queue) on node \(context.hub.node.name)" }
     distributed func disconnect() { isConnected = false }
+    distributed func isOnline() -> Bool { isConnected }
 
-    /// The worker's background task. If it throws, the hub restarts the worker from its arguments.
+    /// The worker's background task. If it throws, the hub restarts the worker with its count.
     func run() async throws {
         while isConnected { try await Task.sleep(for: .milliseconds(50)) }
         throw ConnectionLost()

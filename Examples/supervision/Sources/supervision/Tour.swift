@@ -34,10 +34,11 @@ struct Tour {
         try await worker.disconnect()
         // The reference names the process and not its instance, so it also reaches the restarted worker.
         for _ in 0..<300 {
-            if (try? await worker.done()) == 0 { break }
+            if (try? await worker.isOnline()) == true { break }
             try await Task.sleep(for: .milliseconds(100))
         }
-        try expect(await worker.done() == 0, "the hub has restarted it from its arguments")
+        try expect(await worker.isOnline(), "the hub has restarted it")
+        try expect(await worker.done() == 1, "it still knows of its job")
     }
 
     func joinANode() async throws {
@@ -52,7 +53,7 @@ struct Tour {
 
         var jobs = 0
         for worker in workers { jobs += try await worker.done() }
-        try expect(jobs == 12, "the workers still know of all 12 jobs")
+        try expect(jobs == 13, "the workers still know of all 13 jobs")
     }
 
     func loseTheQuorum() async throws {

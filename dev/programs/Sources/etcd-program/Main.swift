@@ -114,6 +114,7 @@ struct NodeSettings {
             traits: NodeTraits(weight: hosts ? 1 : 0), logger: logger)
         return try Hub("writers", on: node) {
             $0.processes = hosts ? [Writer.self, CountingWriter.self] : []
+            $0.store = .memory
             #if Postgres
                 if Engine.isPostgres, let address = endpoints.first {
                     $0.authority = .postgres(address, leaseTime: .seconds(leaseSeconds))

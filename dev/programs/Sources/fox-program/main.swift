@@ -56,6 +56,7 @@ func say(_ line: String) { FileHandle.standardOutput.write(Data("\(line)\n".utf8
 
 await HubNodeCommand.main("fox-program", release: "1") {
     $0.processes = [Tally.self]
+    $0.store = .memory
 } services: { hub in
     var limits = GatewayLimits()
     limits.requestsPerSecond = 1_000

@@ -92,6 +92,7 @@ await HubNodeCommand.main("gateway-program", release: "1") {
     let router = Router()
     router.get("refusals") { _, _ in "\(Refusals.count.load(ordering: .relaxed))" }
     let gateway = Gateway(hub, on: router) { request, _ in request.headers[.authorization].map(User.init) }
+    gateway.compareRights { $0.id }
     try exposeLists(on: gateway, of: hub)
     try exposeProcesses(on: gateway)
     let configuration = ApplicationConfiguration(address: .hostname("127.0.0.1", port: 0))

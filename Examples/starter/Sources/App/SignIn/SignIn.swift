@@ -15,11 +15,22 @@ struct SignIn: Sendable {
     func addRoutes(to router: Router<BasicRequestContext>) {
         router.post("sign-up") { try await answer($0, $1, by: signUp) }
         router.post("sign-in") { try await answer($0, $1, by: signIn) }
+        router.post("sign-out") { request, _ in Response(status: .noContent, headers: cookie("", for: request)) }
+    }
+
+    /// Gives a page its token in a cookie, which no script can read. An empty token removes the cookie.
+    private func cookie(_ token: String, for request: Request) -> HTTPFields {
+        // A form on another site cannot send this type, so it cannot sign a visitor in or out.
+        guard request.headers[.contentType] == "application/json" else { return [:] }
+        let cookie = Cookie(
+            name: Tokens.cookie, value: token, maxAge: token.isEmpty ? 0 : Tokens.seconds, path: "/",
+            secure: request.headers[.origin]?.hasPrefix("https:") == true, httpOnly: true, sameSite: .strict)
+        return [.setCookie: cookie.description]
     }
 
     private func answer(
         _ request: Request, _ context: BasicRequestContext, by identify: (Account, String) async throws -> User
-    ) async throws -> Session {
+    ) async throws -> EditedResponse<Session> {
         let form = try await request.decode(as: Form.self, context: context)
         guard form.password.utf8.count <= 256 else {
             throw HTTPError(.badRequest, message: "A password has at most 256 bytes.")
@@ -29,7 +40,8 @@ struct SignIn: Sendable {
         else { throw HTTPError(.badRequest, message: "A name has 1 to 30 digits or letters from a to z.") }
         do {
             let user = try await identify(hub[Account.self, form.name.lowercased()], form.password)
-            return Session(user: user.id, token: try await tokens.issue(to: user))
+            let token = try await tokens.issue(to: user)
+            return EditedResponse(headers: cookie(token, for: request), response: Session(user: user.id, token: token))
         } catch is Account.TooManyAttempts {
             throw HTTPError(.tooManyRequests, message: "Too many attempts. Wait a minute.")
         } catch let error as HubError {

@@ -15,6 +15,9 @@ struct Tokens: Sendable {
         func verify(using _: some JWTAlgorithm) throws { try exp.verifyNotExpired() }
     }
 
+    static let cookie = "starter-token"
+    static let seconds = 86_400
+
     private var keys: [JWTKeyCollection] = []
 
     /// The first secret signs. The others are former ones, whose tokens stay valid.
@@ -24,15 +27,16 @@ struct Tokens: Sendable {
         }
     }
 
-    func issue(to user: User, until end: Date = .now + 86_400) async throws -> String {
+    func issue(to user: User, until end: Date = .now + Double(Tokens.seconds)) async throws -> String {
         try await keys[0].sign(Claims(sub: SubjectClaim(value: user.id), exp: ExpirationClaim(value: end)))
     }
 
-    /// Returns `nil` if the request's token is missing, invalid or expired.
+    /// Returns `nil` if the request's token is missing, invalid or expired. A page has it in a cookie, and an app in a
+    /// header.
     func user(of request: Request) async -> User? {
-        guard let words = request.headers[.authorization]?.split(separator: " "), words.count == 2,
-            words[0].lowercased() == "bearer"
-        else { return nil }
+        let header = request.headers[.authorization] ?? "Bearer \(request.cookies[Self.cookie]?.value ?? "")"
+        let words = header.split(separator: " ")
+        guard words.count == 2, words[0].lowercased() == "bearer" else { return nil }
         for key in keys {
             if let claims = try? await key.verify(String(words[1]), as: Claims.self) {
                 return User(id: claims.sub.value)

@@ -5,8 +5,11 @@ internal import HubCore
 
 /// An error with which an attempt of an ``Activity`` says when to try again, as a `Retry-After` header does.
 ///
-/// The attempt has failed, and counts against ``Activity/retry``. The time replaces the usual pause, unless it has
-/// already come. The pause lasts at most a year.
+/// The attempt uses up no retry, within the limits of ``ActivityRetry/attempts(_:backOff:)``. The time replaces the
+/// usual pause, and is at most a year away. If it has already come, the activity's shortest pause applies.
+///
+/// A process that is no entity throws it to say that its method has changed nothing. Its send or timer is then tried again, after
+/// the usual pause, and its idempotency key stays unused.
 public struct RetryLater: Error, CustomStringConvertible {
     private let pause: @Sendable (_ now: HubClock.Instant) -> Duration
     /// The reason that was given.
@@ -24,9 +27,9 @@ public struct RetryLater: Error, CustomStringConvertible {
         description = reason
     }
 
-    /// Returns the time of the next attempt; `nil` if that time has already come.
-    func time(from now: HubClock.Instant) -> WallTime? {
+    /// Returns the time of the next attempt. `shortest` is the pause if the time that was asked for has already come.
+    func time(from now: HubClock.Instant, orAfter shortest: Duration) -> WallTime {
         let pause = min(pause(now), Limits.activityPause)
-        return pause > .zero ? now.advanced(by: pause).since1970.wholeNanoseconds : nil
+        return now.advanced(by: pause > .zero ? pause : shortest).since1970.wholeNanoseconds
     }
 }

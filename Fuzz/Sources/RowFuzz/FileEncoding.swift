@@ -1,1 +1,0 @@
-../../../Sources/ProcessHub/Bulk/FileEncoding.swift

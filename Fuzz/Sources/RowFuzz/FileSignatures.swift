@@ -1,0 +1,1 @@
+../../../Sources/ProcessHub/Bulk/FileSignatures.swift
