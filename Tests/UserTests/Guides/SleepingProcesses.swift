@@ -7,7 +7,7 @@ enum SleepingProcessesGuide {
     typealias Cart = KeepingStateGuide.Cart
 
     static func add(in hub: Hub) async throws {
-        // Doc: StartingAndStopping.md
+        // Doc: SleepTimersAndSends.md
         let cart = try hub.process("cart-17", as: Cart.self, orStart: .init(), idle: .seconds(600))
         try await cart.add("book")
         // Doc: end
