@@ -46,7 +46,7 @@ package struct CopySource: Equatable, Sendable {
     /// The version up to which replies have failed.
     private var unanswered: UInt64 = 0
     /// The version that must be copied without waiting for the interval.
-    private var hurried: UInt64 = 0
+    private var urgentVersion: UInt64 = 0
     private var taken: Taken?
     private var lastNumber: UInt64 = 0
     private var lastChangedVersion: UInt64 = 0
@@ -149,7 +149,7 @@ extension CopySource {
         retryFrom = Instant(nanoseconds: .min)
         unsavable = nil
         stopAwaitingCall()
-        takeFrom = version < hurried ? now : now.advanced(by: interval)
+        takeFrom = version < urgentVersion ? now : now.advanced(by: interval)
         if isNews || version != taken?.version { lastNumber += 1 }
         if isNews { lastChangedVersion = version }
         taken = Taken(number: lastNumber, version: version, kept: lastChangedVersion, at: now)
@@ -159,8 +159,8 @@ extension CopySource {
     /// The snapshot failed, for example because the process is moving or busy.
     package mutating func notTaken(at now: Instant) {
         isTaking = false
-        let isHurried = hurried > taken?.version ?? 0
-        takeFrom = now.advanced(by: isHurried ? Limits.copyRetry : max(interval, Limits.copyRetry))
+        let isUrgent = urgentVersion > taken?.version ?? 0
+        takeFrom = now.advanced(by: isUrgent ? Limits.copyRetry : max(interval, Limits.copyRetry))
     }
 
     /// Backs off after a failed snapshot, because each attempt may cost the encoding of a large state. With
@@ -171,9 +171,9 @@ extension CopySource {
     }
 
     /// The turns so far are copied without waiting for the interval.
-    mutating func hurry() {
+    mutating func skipInterval() {
         stopAwaitingCall()
-        if interval > .zero { hurried = version; takeFrom = Instant(nanoseconds: .min) }
+        if interval > .zero { urgentVersion = version; takeFrom = Instant(nanoseconds: .min) }
     }
 
     /// Puts off the next snapshot, but not beyond the interval. A synchronous process waits briefly for a call instead.

@@ -56,9 +56,9 @@ package enum DurabilityEvent: Sendable {
     /// The instance's kind has no `run()`, so its state changes only in turns.
     case hasNoBody(SnapshotStreamID)
     /// A send waits for the next snapshot, which is therefore taken ahead of the kind's interval.
-    case hurried(SnapshotStreamID)
-    /// A duplicate's state was merged into the running instance, so all copies are out of date.
-    case altered(SnapshotStreamID)
+    case intervalSkipped(SnapshotStreamID)
+    /// A merge or a task has changed the state, which the count of turns does not show. All copies are out of date.
+    case changedOutsideTurn(SnapshotStreamID)
     /// A reply waits until the copies have these turns. Answered by ``DurabilityEffect/release(_:_:_:)``.
     case replyWaits(SnapshotStreamID, Ticket, changed: UInt64)
     /// The instance's last state records that the process is stopped.

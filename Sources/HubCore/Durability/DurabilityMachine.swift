@@ -160,8 +160,8 @@ package struct DurabilityMachine: Machine {
         case .notTaken(let id, let fault, let turns, let mayRevert):
             change(id) { $0.notTaken(fault, changed: turns, mayRevert: mayRevert, &$1) }
         case .hasNoBody(let id): streams[id]?.policy.changesWithoutCalls = false
-        case .hurried(let id): change(id) { $1.source.hurry() }
-        case .altered(let id): change(id) { $1.source.renewed() }
+        case .intervalSkipped(let id): change(id) { $1.source.skipInterval() }
+        case .changedOutsideTurn(let id): change(id) { $1.source.renewed() }
         case .replyWaits(let id, let ticket, let turns): deferReply(ticket, of: id, changed: turns)
         case .stopping(let id):
             change(id) { _, stream in

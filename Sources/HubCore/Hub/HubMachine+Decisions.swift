@@ -259,20 +259,8 @@ extension HubMachine {
         }
         if let slot = found.slot, let desired = hub.registry.desired(of: slot) {
             if desired == .running { return startExisting(slot, item, existing, request, place) }
-            // The child is stopped. If this operation's own rollback stopped it, this is a late retry.
-            if hub.registry.operationID(of: slot) == request.operation {
-                return acknowledgements.say(
-                    .decided(.failed(.rolledBack), stamp: hub.registry.stamp(of: slot)), place, &hub)
-            }
-            // A wake must not revive a child whose state a stop has erased since it fell asleep. Nor does a start from
-            // a configuration override a user's stop.
-            let isErased = item.sleptUnder != .none && hub.registry.erasedUntil(slot) >= item.sleptUnder.stamp.time
-            if isErased || (request.isDeclared && hub.isStoppedByUser(slot)) {
-                return acknowledgements.say(
-                    .decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
-            }
-            if hub.registry.stamp(of: slot) > request.stamp {
-                return acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
+            if let refusal = refusal(toRevive: slot, item, request) {
+                return acknowledgements.say(refusal, place, &hub)
             }
         }
         let since = hub.registry.since(request.stamp, at: hub.now)
@@ -306,6 +294,22 @@ extension HubMachine {
         acknowledgements.watch(recorded.slot, place, &hub)
         reconcile(recorded.slot)  // start in this step, so that the copy is replicated with the desired entry
         if isStartUnderWay(recorded.slot) { hub.registry.clean(recorded.slot) }  // no need to reconcile again
+    }
+
+    /// Returns the answer to a start that must not bring a stopped child back; `nil` if it may.
+    private func refusal(toRevive slot: Slot, _ item: StartItem, _ request: OperationRequest) -> ItemResult? {
+        let stopped = hub.registry.stamp(of: slot)
+        // If this operation's own rollback stopped the child, this is a late retry.
+        if hub.registry.operationID(of: slot) == request.operation {
+            return .decided(.failed(.rolledBack), stamp: stopped)
+        }
+        // A wake must not revive a child whose state a stop has erased since it fell asleep. Nor does a start from a
+        // configuration override a user's stop.
+        let isErased = item.sleptUnder != .none && hub.registry.erasedUntil(slot) >= item.sleptUnder.stamp.time
+        if isErased || (request.isDeclared && hub.isStoppedByUser(slot)) {
+            return .decided(.failed(.unknown), stamp: stopped)
+        }
+        return stopped > request.stamp ? .outdated(stopped) : nil
     }
 
     /// Fails a start because no member can run the kind. The start's desired entry is rolled back, now or when it

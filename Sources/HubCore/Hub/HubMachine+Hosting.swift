@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Handles those events of this node's children that involve more than ``Hosting``: failed starts, which may fail the
-// operations that wait for them; the messages of moves between nodes; and the answers of the authority.
+// Starts instances on this node, and handles the starts that fail.
 //
-// An operation that waits for a child *watches* its slot in `hub.decided`, and `acknowledgements.say` answers it.
-// `lack` announces that this node cannot run a kind. `refuteSpeculation` makes the callers look up the stored
-// specification. A *sweep* rechecks all children.
+// ``Hosting`` runs the instances, but knows nothing of the callers who wait for them. Such an operation *watches* its
+// child's slot in `hub.decided`, and `acknowledgements.say` answers it. `lack` announces that this node cannot run a
+// kind, so that other nodes take its children.
 
 extension HubMachine {
     /// Starts an instance, unless this node lacks the child's kind.
@@ -20,37 +19,60 @@ extension HubMachine {
         hosting.begin(slot, cause, epoch: epoch, &hub)
     }
 
-    /// Handles an instance that failed to start: retries it, fails the waiting operations, or applies the restart
-    /// policy.
+    /// Handles an instance that failed to start.
     mutating func failed(_ instance: InstanceID, _ fault: StartFault) {
         hub.budget -= 1
         guard let (index, slot) = hosting.find(instance, &hub) else { return }
         if fault == .unknownKind, let kind = hub.registry.kind(of: slot) { lack(kind) }
         guard hosting.startFailed(index, &hub) else { return }
-        // The instance was only started to save a stop. The stop decides what comes next.
-        if hub.stops[instance.child] != nil { return hosting.rest(index, until: hub.now, &hub) }
-        if fault == .wrongSpeculation {
-            // A member's entry may have taken the place of the speculative start.
-            return hub.registry.exposure(of: slot).isSpeculative
-                ? refuteSpeculation(slot) : hosting.restart(index, because: .start, &hub)
-        }
-        // An overload refuses only the calls that were waiting when the wake was ordered. If another operation has
-        // begun to wait since, the child is started again.
-        let isJoined = hosting.starts.joined.remove(hub.registry.reference(to: slot)) != nil
-        if fault.bottleneck != nil, isJoined || hosting.priority(for: index, &hub) == nil {
-            return hosting.restart(index, because: .start, &hub)
-        }
-        if fault == .unknownKind {
+        switch remedy(for: fault, of: instance.child, index, slot) {
+        case .leaveToStop: hosting.rest(index, until: hub.now, &hub)
+        case .lookUpSpecification: refuteSpeculation(slot)
+        case .startAgain: hosting.restart(index, because: .start, &hub)
+        case .leaveToOtherNode:
             hosting.drop(index, &hub)
-            return failStarts(slot, fault, isElsewhere: isOwnedElsewhere(slot))
+            failStarts(slot, fault, isElsewhere: isOwnedElsewhere(slot))
+        case .countAsFailure: countFailedStart(fault, index, slot)
         }
+    }
+
+    /// What follows a failed start. Only the last case blames the child.
+    private enum Remedy {
+        /// The instance was only started to save a stop, which decides what comes next.
+        case leaveToStop
+        /// The start used a caller's specification, and the stored one differs.
+        case lookUpSpecification
+        /// The reason for the failure no longer holds.
+        case startAgain
+        /// This node lacks the child's kind.
+        case leaveToOtherNode
+        case countAsFailure
+    }
+
+    private mutating func remedy(for fault: StartFault, of child: ChildID, _ index: UInt32, _ slot: Slot) -> Remedy {
+        if hub.stops[child] != nil { return .leaveToStop }
+        if fault == .wrongSpeculation {
+            // Another member may have registered the child meanwhile, so that its true specification is known.
+            return hub.registry.exposure(of: slot).isSpeculative ? .lookUpSpecification : .startAgain
+        }
+        // An overload refuses only the calls that were waiting when the wake was ordered, and only if nothing else
+        // needs the child. A later caller has not had its chance yet.
+        let hasLaterCaller = hosting.starts.joined.remove(hub.registry.reference(to: slot)) != nil
+        if fault.bottleneck != nil, hasLaterCaller || hosting.priority(for: index, &hub) == nil { return .startAgain }
+        return fault == .unknownKind ? .leaveToOtherNode : .countAsFailure
+    }
+
+    /// Fails the operations that wait for the child. If it should still run after that, its restart policy applies.
+    private mutating func countFailedStart(_ fault: StartFault, _ index: UInt32, _ slot: Slot) {
         if hub.decided.isWatched(slot) {
             failStarts(slot, fault, isElsewhere: false)
-            if hub.registry.desired(of: slot) != .running || hosting.children.index(of: slot) == nil { return }
+            let isRolledBack = hub.registry.desired(of: slot) != .running || hosting.children.index(of: slot) == nil
+            if isRolledBack { return }
         }
-        // A state-only instance, which carries a state and runs none of the child's code, could not be made.
+        // A state-only instance could not be made. If a trap is the cause, the child has no state to carry, and so
+        // needs no instance until its penalty ends. Otherwise the next try is an ordinary one.
         if hosting.children[index]?.isStateOnly == true {
-            if fault.trap != nil { return hosting.waitOutPenalty(index, &hub) }  // It has no state.
+            if fault.trap != nil { return hosting.waitOutPenalty(index, &hub) }
             hosting.children.change(index) { $0.isStateOnly = false }
         }
         hosting.endedByItself(index, slot, .failed(""), fault: fault, &hub)
@@ -101,85 +123,5 @@ extension HubMachine {
         let child = hosting.children[slot]
         if let index = hosting.children.index(of: slot) { hosting.drop(index, &hub) }
         hub.rollBackStart(of: slot, after: child)
-    }
-
-    mutating func stateTaken(by instance: InstanceID) {
-        hub.budget -= 1
-        if let slot = hosting.endMerging(instance.child, &hub) { reconcile(slot) } else { hosting.took(instance, &hub) }
-    }
-
-    /// Handles a peer's message about a move, or the state of a duplicate instance.
-    mutating func heard(_ message: MoveMessage, from peer: NodeName, _ incarnation: Incarnation) {
-        switch message {
-        case .offered(let child, let epoch, let makesFirst, let ownsState, let stop):
-            guard hub.registry.observe(epoch.stamp, from: peer, at: hub.now, into: &hub.step.actions) else { return }
-            consider(
-                WaitingOffer(
-                    child: child, epoch: epoch, makesFirst: makesFirst, ownsState: ownsState, stop: stop, source: peer,
-                    incarnation: incarnation))
-        case .accepted(let child, let epoch, let isMade):
-            hosting.accepted(child, epoch, by: peer, isMade: isMade, &hub)
-        case .declined(let child, let epoch): hosting.declined(child, epoch, by: peer, incarnation, &hub)
-        case .state(let child, let epoch, let state) where state.isDuplicate:
-            hosting.received(duplicate: state, of: child, epoch, from: peer, &hub)
-        case .state(let child, let epoch, let state): hosting.received(state, for: child, epoch, &hub)
-        }
-    }
-
-    /// Answers another node's offer to move a child here.
-    private mutating func consider(_ offer: WaitingOffer) {
-        let answer = hosting.answer(to: offer, &hub)
-        if case .declined = answer, let kind = hub.registry.slot(of: offer.child).flatMap({ hub.registry.kind(of: $0) })
-        {
-            sayIfLacking(kind, to: offer.source)
-        }
-        if let answer { hub.step.send(.move(answer), to: offer.source) }
-    }
-
-    /// Tells the source if this node lacks the kind, so that it stops offering.
-    private mutating func sayIfLacking(_ kind: ProcessKind, to source: NodeName) {
-        if hub.settings.kinds.map({ !$0.contains(kind) }) ?? false { lack(kind) }
-        if hub.candidates.lacks(kind, hub.node) { hub.tellLacking(to: source) }
-    }
-
-    /// Retries queued moves. A child that was stopped or postponed leaves its capacity to the next one.
-    mutating func startQueuedMoves() -> Bool {
-        guard hosting.canMoveMore else { return false }
-        while let slot = hosting.nextToLeave(&hub) { reconcile(slot) }
-        return true
-    }
-
-    mutating func answerQueuedOffers() -> Bool {
-        guard hosting.canAnswerQueuedOffer else { return false }
-        while let offer = hosting.nextOffer(&hub) { consider(offer) }
-        return true
-    }
-
-    /// Handles an answer of the authority, or a change in this node's connection to it.
-    mutating func authority(_ answer: AuthorityAnswer) {
-        switch answer {
-        // The node lost its quorum or its authority while the claims were pending, so it claims again later.
-        case .granted(let instances) where hub.isHalted:
-            for instance in instances { _ = hosting.putOff(instance, .zero, &hub) }
-        case .granted(let instances): for instance in instances { hosting.granted(instance, &hub) }
-        case .refused(let instances, let wait): for instance in instances { hosting.refused(instance, wait, &hub) }
-        case .outdated(let instances, let epoch): hosting.outdated(instances, by: epoch, &hub)
-        case .freed(let instances): for instance in instances { hosting.freed(instance, &hub) }
-        case .lost: become(isAuthorityLost: true)
-        case .selfFenced:
-            changeSelfFencing { [isLost = hub.isAuthorityLost] in $0.lacksAuthority = isLost }
-            take(SavingEvent.doubted)
-        case .regained:
-            become(isAuthorityLost: false)
-            changeSelfFencing { $0.lacksAuthority = false }
-        }
-    }
-
-    /// Starts a sweep that suspends or resumes the instances.
-    private mutating func become(isAuthorityLost isLost: Bool) {
-        hub.isAuthorityLost = isLost
-        resumesOnceConfirmed = !isLost
-        requests.wakeOperations(&hub)
-        beginSweep()
     }
 }

@@ -42,7 +42,7 @@ package indirect enum InstanceEffect: Sendable {
     /// The instance is suspended, as when its node has lost its quorum.
     case suspended
     /// The state has changed outside a method call, by a merge.
-    case altered
+    case changedOutsideTurn
     /// The answer to `snapshotAsked`.
     case snapshot(Result<HandedState, SealFault>, reader: UInt64?)
     /// The next snapshot records the stop. It counts as saved only once the copies are known to refuse earlier

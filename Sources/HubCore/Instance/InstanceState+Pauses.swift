@@ -160,7 +160,7 @@ extension InstanceState {
         case (.merge, let why?): abort(0, .noState(why), &step)
         case (.merge(let order), nil):
             remove(0)
-            step.effects += [.altered, .report(.took(order.instance))]
+            step.effects += [.changedOutsideTurn, .report(.took(order.instance))]
         case (.handover, let why?):
             step.add(.warn(.notHandedOver(why)))
             fail(.initializerThrew(why), ending: InstanceEnd(reason: .superseded), &step)

@@ -246,12 +246,7 @@ package struct InstanceState: Sendable {
         where !pauses.contains { $0.isMove || $0.isLingering || $0.isReverting }:
             pause(.snapshot(reader: reader), until: step.after(Limits.pauseLimit))
         case (.snapshotAsked(let reader), _): step.add(.snapshot(.failure(.busy), reader: reader))
-        case (.judged(let reverts), .serving):
-            // An instance that reverts keeps its mailbox closed until it ends. A move would delay that end.
-            if reverts, let move = pauses.firstIndex(where: \.isMove) { abort(move, .reverts, &step) }
-            if reverts { giveUpWaitingMove(.reverts, &step) }
-            cancelPauses(where: { $0.isVerdict || (reverts && $0.isSnapshot) }, &step)
-            if reverts { pause(.reverting) }
+        case (.judged(let reverts), .serving): judged(reverts: reverts, &step)
         case (.seal(let order), .serving): seal(order, &step)
         case (.unseal, .serving):
             note = .none
@@ -292,6 +287,16 @@ package struct InstanceState: Sendable {
         case (.timePassed(let callersWait), _): timePassed(callersWait, &step)
         default: finishWork(with: event, &step)
         }
+    }
+
+    /// Ends the wait for the verdict on a state that could not be saved. An instance that reverts to its saved state
+    /// keeps its mailbox closed until it ends. A move would delay that end.
+    private mutating func judged(reverts: Bool, _ step: inout Step) {
+        guard reverts else { return cancelPauses(where: \.isVerdict, &step) }
+        if let move = pauses.firstIndex(where: \.isMove) { abort(move, .reverts, &step) }
+        giveUpWaitingMove(.reverts, &step)
+        cancelPauses(where: { $0.isVerdict || $0.isSnapshot }, &step)
+        pause(.reverting)
     }
 
     /// Tells an active process whether it may still act as one. Nothing else about the instance changes.

@@ -66,6 +66,10 @@ package struct CallPriority: Hashable, Sendable {
 
     /// Returns the priority of shared work that two callers wait for, such as a wake. `nil` stands for work that is
     /// wanted in any case.
+    ///
+    /// The work may be refused only if both callers would be. So it gets the higher urgency, and the time from the
+    /// earlier start to the later deadline. `request` is the exception, although it ranks above `new` and `delayed`:
+    /// queues give it less time, which must not cut the other caller short.
     package static func joined(_ first: CallPriority?, _ second: CallPriority?) -> CallPriority? {
         guard let first, let second else { return nil }
         let higher = max(first.firstUrgency, second.firstUrgency)

@@ -130,7 +130,7 @@ extension HostedHub {
             ask(.recovery(number, id)) { .recoveryAsked($0, start.activating(instance.order.child)) }
         case .begin(.terminate, let id): later(.instance(number, .done(id)), after: time(of: instance))
         case .begin(let work, let id): later(.works(number, work, id), after: chance.within(0...100_000))
-        case .setTimer(nil), .warn, .hide, .startBody, .releaseOwnStop, .altered, .cancelTaking: break
+        case .setTimer(nil), .warn, .hide, .startBody, .releaseOwnStop, .changedOutsideTurn, .cancelTaking: break
         }
     }
 

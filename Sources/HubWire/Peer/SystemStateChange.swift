@@ -123,18 +123,7 @@ extension ByteWriter {
         case .difference(let hash, let bytes):
             u64(hash)
             raw(bytes)
-        case .timer(let timer):
-            text(timer.name)
-            try call(timer.call)
-            for value in [timer.due, timer.period?.wholeNanoseconds, timer.deadline?.wholeNanoseconds] {
-                time(value ?? 0)
-            }
-            failures(timer.failures)
-            let values = timer.call.storedValues
-            let hasMore = !timer.calendar.isEmpty || !values.isEmpty
-            if timer.setter != .unknown || hasMore { u8(timer.setter.rawValue) }
-            if hasMore { prefixed(timer.calendar) }
-            if !values.isEmpty { prefixed(values) }
+        case .timer(let timer): try keptTimer(timer)
         case .timerRemoved(let name): text(name)
         case .key(let key, let answer):
             text(key)
@@ -186,6 +175,20 @@ extension ByteWriter {
         case .stopAsked: break
         case .sendsLeft: u8(1)
         }
+    }
+
+    private mutating func keptTimer(_ timer: SavedTimer) throws(WireFault) {
+        text(timer.name)
+        try call(timer.call)
+        for value in [timer.due, timer.period?.wholeNanoseconds, timer.deadline?.wholeNanoseconds] {
+            time(value ?? 0)
+        }
+        failures(timer.failures)
+        let values = timer.call.storedValues
+        let hasMore = !timer.calendar.isEmpty || !values.isEmpty
+        if timer.setter != .unknown || hasMore { u8(timer.setter.rawValue) }
+        if hasMore { prefixed(timer.calendar) }
+        if !values.isEmpty { prefixed(values) }
     }
 
     /// Writes a send. Its optional fields follow a byte of flags, whose lower five bits are `parts` in order.

@@ -11,6 +11,7 @@ internal import Synchronization
 final class StoreRecall: Sendable {
     private struct State {
         var reading: Task<Void, Never>?
+        /// The result, if it has arrived before the hub began.
         var early: HubEvent?
         var post: (@Sendable (HubEvent) -> Void)?
         var adopt: @Sendable (RestoreStatus) -> Void = { _ in }
@@ -18,7 +19,11 @@ final class StoreRecall: Sendable {
         var isOver = false
     }
 
+    /// Opens when the hub may start: the store has been read, or a member can supply what is in it.
     let isPrepared = Latch()
+    /// Opens when the node may join the cluster. With a directory, that waits for the read, because no other node has
+    /// its states. With a shared store, it also opens after a short time: only by joining can the node meet a member
+    /// that supplies the data.
     let mayJoin = Latch()
     private let storage: HubStorage
     private let durability: Durability
@@ -96,7 +101,7 @@ final class StoreRecall: Sendable {
                 let effect = isPrepared.isOpen ? "using the other members' registry" : "the hub is waiting for it"
                 logger.error("the store cannot be read: \(effect)", metadata: ["why": "\(Escaped("\(error)"))"])
                 try? await Task.sleep(for: wait)
-                wait = min(wait * 2, Limits.storeRetry * 32)
+                wait = Backoff.pause(after: wait, in: Limits.storeRetry...Limits.storeRetry * 32)
             }
         }
     }

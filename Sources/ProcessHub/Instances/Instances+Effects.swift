@@ -49,7 +49,7 @@ extension Instances: InstanceHost {
                 calls.sender.raise(instance.id, to: Route(node: calls.name, epoch: epoch), isComing: false)
             }
         case .suspended: instance.copies?.suspended()
-        case .altered: instance.copies?.altered()
+        case .changedOutsideTurn: instance.copies?.changedOutsideTurn()
         case .snapshot(.success, nil) where instance.hasBodyThrown.load(ordering: .relaxed): instance.copies?.took(nil)
         case .snapshot(let result, nil): instance.owner.copies?.took(result, of: instance)
         case .snapshot(let result, let reader?):

@@ -165,20 +165,9 @@ extension Instances {
             ?? InstanceInfo(plan.kind.isSystem ? nil : calls.home?.environment(of: owner.visibleHub), of: plan)
         info.belong(to: instance, order, as: child, start?.activation ?? order.activation)
         if process == nil {
-            do {
-                let id = ProcessID(ProcessID(hub: owner.visibleHub, child: instance.child), info: info)
-                process = try await Placement.$current.withValue(Placement(id: id, type: type, of: instance)) {
-                    try await code.run(as: turn) { try await P(arguments, actorSystem: self.actorSystem) }
-                }
-            } catch {
+            do { process = try await initialize(type, arguments, for: instance, info, as: child, in: turn) } catch {
                 info.release(instance)
                 return .startFailed(.initializerThrew(Self.text(of: error)))
-            }
-            if let entity = plan.entity, let process {
-                await entity.made(process)
-                if instance.copies?.hasState == true, !plan.kind.isSystem {
-                    await code.run { await compareInitialState(of: process, as: child, in: instance) }
-                }
             }
         }
         if let process { instance.replacePlaceholder(process, info) }
@@ -192,6 +181,31 @@ extension Instances {
             if plan.systemState.isJournaled { await owner.systemStates?.catchUp(instance) }
             return .made(nil)
         }
+        return await load(start, into: instance, info, order, in: turn)
+    }
+
+    /// Runs the process's initializer, and notes an entity's initial state.
+    private func initialize<P: HubProcess>(
+        _ type: P.Type, _ arguments: P.Arguments, for instance: Instance, _ info: InstanceInfo, as child: Child,
+        in turn: TurnID?
+    ) async throws -> P {
+        let code = code(.initializer, of: instance)
+        let id = ProcessID(ProcessID(hub: instance.owner.visibleHub, child: instance.child), info: info)
+        let process = try await Placement.$current.withValue(Placement(id: id, type: type, of: instance)) {
+            try await code.run(as: turn) { try await P(arguments, actorSystem: self.actorSystem) }
+        }
+        guard let entity = instance.kind.entity else { return process }
+        await entity.made(process)
+        if instance.copies?.hasState == true, !instance.kind.kind.isSystem {
+            await code.run { await compareInitialState(of: process, as: child, in: instance) }
+        }
+        return process
+    }
+
+    /// Gives a new actor its state and its role, which is the last step before it takes calls.
+    private func load(
+        _ start: StartingState?, into instance: Instance, _ info: InstanceInfo, _ order: StartOrder, in turn: TurnID?
+    ) async -> InstanceEvent {
         if start?.followsStop == true {
             do { try await info.followEarlierHistory(of: instance.child) } catch {
                 return .startFailed(StartFault(.startFailed, Self.text(of: error)))
@@ -203,11 +217,11 @@ extension Instances {
                 logRefusedState(failure, of: instance, isRetried: order.cause == .restart && !order.isFresh)
                 return .stateRefused(failure)
             }
-        } else if plan.systemState.isJournaled {
+        } else if instance.kind.systemState.isJournaled {
             _ = await takeState(of: instance)  // The journal begins with the state that the initializer made.
         }
         if order.cause == .restart { await resumeAfterRevert(instance) }
-        if owner.signal != nil { await tell(order.role, to: instance, as: turn) }
+        if instance.owner.signal != nil { await tell(order.role, to: instance, as: turn) }
         return .made(start)
     }
 

@@ -29,7 +29,7 @@ extension Entity {
         if id.info?.entity?.needsSave.load(ordering: .relaxed) == true, let instance = id.info?.instance,
             instance.isEnding
         {
-            instance.copies?.altered()
+            instance.copies?.changedOutsideTurn()
         }
         let mailbox = MailboxCopy(epoch: .none, version: 0, since: .none)
         let isBlank = isBlank(codec)

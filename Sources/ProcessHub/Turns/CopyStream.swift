@@ -147,8 +147,8 @@ final class CopyStream: Sendable {
 
     // Each of these posts one `DurabilityEvent`, which is documented there.
     func renewed(under epoch: Epoch) { post(.renewed(id, epoch)) }
-    func hurry() { post(.hurried(id)) }
-    func altered() { post(.altered(id)) }
+    func skipInterval() { post(.intervalSkipped(id)) }
+    func changedOutsideTurn() { post(.changedOutsideTurn(id)) }
     func stopping() { post(.stopping(id)) }
     func failing() { post(.failing(id, changed: changed)) }
     func suspended() { post(.suspended(id)) }

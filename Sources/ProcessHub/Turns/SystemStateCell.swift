@@ -308,7 +308,7 @@ extension SystemStateCell {
         }
         guard let copies = instance.copies, copies.hasState else { return ended(instance.isOwned) }
         copies.afterCopied(by: nil) { loss in ended(loss == nil && instance.isOwned) }
-        if !copies.isSynchronous { copies.hurry() }
+        if !copies.isSynchronous { copies.skipInterval() }
         proceed()
     }
 
