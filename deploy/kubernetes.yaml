@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Nodes that keep their state in PostgreSQL, and find each other there. The guide "Kubernetes" explains each setting.
+# Nodes that keep their state in PostgreSQL, and find each other there. The guide "Kubernetes" has the commands.
 # Replace the image with your own. Its placeholder cannot be pulled, whereas a bare name would be fetched from Docker Hub.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -11,7 +11,7 @@ spec:
     kind: Deployment
     name: phub
   minReplicas: 3
-  # Each node has its own connections to the database.
+  # Each node has its own connections to the database, so check its limit before you allow more.
   maxReplicas: 8
   metrics:
     - type: Resource
@@ -28,7 +28,8 @@ metadata:
 spec:
   # One at a time, so that every process has somewhere to go.
   maxUnavailable: 1
-  # Otherwise two pods that are not ready would block the drain of both their machines.
+  # Otherwise two pods that are not ready would block the drain of both their machines. It needs Kubernetes 1.27.
+  # Remove it if states are only in memory, because a pod has processes before it is ready.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -53,6 +54,7 @@ metadata:
 spec:
   strategy:
     rollingUpdate:
+      # A new pod is ready before an old one stops.
       maxSurge: 1
       maxUnavailable: 0
   selector:
@@ -63,7 +65,7 @@ spec:
       labels:
         app: phub
     spec:
-      # The wait below, 25 seconds for a node that leaves, and some to spare.
+      # The wait below, 5 seconds for your server, and 25 for a node that leaves. A killed pod cannot hand over its state.
       terminationGracePeriodSeconds: 35
       automountServiceAccountToken: false
       # Otherwise the Service would add variables that begin with PHUB_.
@@ -144,6 +146,7 @@ spec:
               scheme: HTTPS
             periodSeconds: 2
             timeoutSeconds: 2
+          # It fails only after a minute, so that a hung node is restarted but a slow one keeps its processes.
           livenessProbe:
             httpGet:
               path: /live
@@ -162,6 +165,7 @@ spec:
               cpu: 250m
               memory: 256Mi
             limits:
+              # The node sizes its buffers for calls by this.
               memory: 1Gi
           securityContext: *confined
           volumeMounts:
