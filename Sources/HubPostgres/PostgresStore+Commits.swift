@@ -7,20 +7,9 @@ package import HubStores
 extension PostgresStore: Committing {
     private static let committing = Schema.call("process_hub_commit", parameters: 11)
 
-    /// Returns what an operator must do before transactions can commit; `nil` if nothing.
-    package func obstacleToCommits() async throws -> String? {
-        if try await database.mayCommit() { return nil }
-        // An administrator may have revised the tables meanwhile.
-        try await database.prepare()
-        if try await database.mayCommit() { return nil }
-        return "PostgreSQL has no process_hub_commit that this role may use: as the owner of the tables, run the SQL "
-            + "that `phub schema` prints"
-    }
-
     /// Writes each group wholly or not at all, and returns for each whether it was written. The SQL identifies a group
     /// by its index in the batch.
     package func commit(_ groups: [[StoredRecord]]) async throws -> [Bool] {
-        if let obstacle = try await obstacleToCommits() { throw PostgresFailure(obstacle) }
         var verdicts: [Bool] = []
         for batch in WriteBatches.of(groups: groups) {
             let names = batch.indices.map { Array(String($0).utf8) }

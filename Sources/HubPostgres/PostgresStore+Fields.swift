@@ -13,85 +13,83 @@ extension PostgresStore: FieldIndexing {
     private static let listingGaps = Schema.call("process_hub_gaps", parameters: 7)
 
     package func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws
-        -> IndexAnswer?
+        -> IndexAnswer
     {
-        guard try await database.mayIndex() else { return nil }
-        // Only the first search reports gaps. The others are given no fields to check for (`tags`), so they find none.
-        let all = searches.enumerated().flatMap { place, search in
-            scope(of: search.fields, place == 0 ? search.tags : [], in: hub) + parameters(of: search)
-        }
-        var answer = IndexAnswer()
-        var counts: [Int: Int] = [:]
-        // With several searches or listings, a fourth column says which search a row belongs to.
-        let isSplit = searches.count + prefixes.count > 1
-        let aggregate = searches.first?.aggregate
         var statement =
-            aggregate.map { Schema.computing($0, of: searches, listings: prefixes.count) }
+            searches.first?.aggregate.map { Schema.computing($0, of: searches, listings: prefixes.count) }
             ?? Schema.finding(searches: searches.count, listings: prefixes.count)
-        var arguments = all + prefixes.map { .bytes($0) }
-        var columns = isSplit || aggregate != nil ? 4 : 3
+        var arguments = searches.enumerated().flatMap { number, search in
+            Schema.FindParameter.allCases.map { argument($0, of: search, in: hub, reportsGaps: number == 0) }
+        }
+        arguments += prefixes.map { .bytes($0) }
         let selection = searches.first?.selection
         if let selection {
             statement = Schema.selecting(from: statement, parameters: arguments.count)
             arguments += [.list(selection.tags), .list(selection.vouchers)]
-            columns += 1
         }
-        for row in try await database.query(statement, arguments, columns: columns) {
-            switch String(decoding: row[0], as: UTF8.self) {
-            case "match":
-                let search = isSplit ? number(row[3]) : 0
-                answer.matches.append((row[1], row[2]))
-                if selection != nil { answer.selected[row[1]] = selectedEntries(in: row[columns - 1]) }
+        let rows = try await database.query(statement, arguments, columns: selection == nil ? 4 : 5)
+        return try answer(to: searches, in: rows.map(FoundRow.init))
+    }
+
+    private func argument(_ parameter: Schema.FindParameter, of search: IndexSearch, in hub: HubID, reportsGaps: Bool)
+        -> PostgresParameter
+    {
+        let limit = search.aggregate == nil ? search.limit : Int.max
+        return switch parameter {
+        case .cluster: .name(cluster)
+        case .hub: .name(hub)
+        case .start: .bytes(search.fields.start)
+        case .kind: .bytes(search.fields.kindTag)
+        case .tags: .list(reportsGaps ? search.tags : [])
+        case .gaps: .number(Int64(Limits.scannedEntities + 1))
+        case .low: .bytes(search.range.low)
+        case .high: .bytes(search.range.high)
+        case .needles: .list(search.tests.map(\.needle))
+        case .lows: .list(search.tests.map(\.range.low))
+        case .highs: .list(search.tests.map(\.range.high))
+        case .signs: .list(search.tests.map { $0.isInside ? Array("y".utf8) : [] })
+        case .how: .bytes(Array((limit == nil ? "count" : search.isDescending ? "down" : "up").utf8))
+        case .cut: .number(Int64(search.cut ?? 0))
+        case .sort: .bytes(search.sortTag)
+        case .after: .bytes(search.after)
+        case .count: .number(Int64(limit ?? 0))
+        case .bytes: .number(Int64(search.stateBytes))
+        }
+    }
+
+    private func answer(to searches: [IndexSearch], in rows: [FoundRow]) -> IndexAnswer {
+        var answer = IndexAnswer()
+        var counts: [Int: Int] = [:]
+        for row in rows {
+            switch row {
+            case .match(let place, let state, let search, let selected):
+                answer.matches.append((place, state))
+                answer.selected[place] = selected
                 counts[search, default: 0] += 1
-                // If the search has reached its limit, record the sort key at which it stopped.
-                if counts[search] == searches.dropFirst(search).first?.limit { answer.ends[search] = row[1] }
-            case "value": answer.values[row[2], default: []].append(Array(row[1].dropFirst(row[2].count)))
-            case "part":
-                let sum = String(decoding: row[2], as: UTF8.self)
-                answer.parts.append(AggregatePart(prefix: row[1], count: number(row[3]), sum: sum))
-            case "gap": answer.gaps.append(child(at: row[1]))
-            default: answer.count += number(row[1])
+                if counts[search] == searches.dropFirst(search).first?.limit { answer.ends[search] = place }
+            case .listed(let value, let prefix): answer.values[prefix, default: []].append(value)
+            case .part(let part): answer.parts.append(part)
+            case .gap(let child): answer.gaps.append(child)
+            case .count(let count): answer.count += count
             }
         }
         return answer
     }
 
-    /// Reads the column that ``Schema/selecting(from:parameters:)`` adds.
-    private func selectedEntries(in column: [UInt8]) -> [FieldSelection.Stored] {
-        column.split(separator: UInt8(ascii: " ")).map {
-            FieldSelection.Stored(bytes: Array($0.dropFirst()), isVouchedFor: $0.first == UInt8(ascii: "y"))
-        }
-    }
-
-    /// The arguments of `process_hub_find` that follow those of `scope`.
-    private func parameters(of search: IndexSearch) -> [PostgresParameter] {
-        let tests = search.tests
-        let limit = search.aggregate == nil ? search.limit : Int.max
-        let how = limit == nil ? "count" : search.isDescending ? "down" : "up"
-        return [
-            .number(Int64(Limits.scannedEntities + 1)), .bytes(search.range.low), .bytes(search.range.high),
-            .list(tests.map(\.needle)), .list(tests.map(\.range.low)), .list(tests.map(\.range.high)),
-            .list(tests.map { $0.isInside ? Array("y".utf8) : [] }), .bytes(Array(how.utf8)),
-            .number(Int64(search.cut ?? 0)), .bytes(search.sortTag), .bytes(search.after),
-            .number(Int64(limit ?? 0)), .number(Int64(search.stateBytes)),
-        ]
-    }
-
     package func sizes(of ranges: [ByteRange], upTo limit: Int, isDescending: Bool, in hub: HubID) async throws
         -> [RangeSize]
     {
-        guard !ranges.isEmpty, try await database.mayCountRanges() else { return [] }
+        if ranges.isEmpty { return [] }
         let parameters: [PostgresParameter] = [
             .name(cluster), .name(hub), .list(ranges.map(\.low)), .list(ranges.map(\.high)),
             .bytes(Array((isDescending ? "down" : "up").utf8)), .number(Int64(limit)),
         ]
         let statement = Schema.call("process_hub_sizes", parameters: 6) + Schema.earlyLocks
         return try await database.query(statement, parameters, columns: 2)
-            .map { RangeSize(count: number($0[0]), edge: $0[1].isEmpty ? nil : $0[1]) }
+            .map { RangeSize(count: Int(bigint: $0[0]), edge: $0[1].isEmpty ? nil : $0[1]) }
     }
 
     package func values(after prefix: [UInt8], in hub: HubID, limit: Int) async throws -> [[UInt8]] {
-        guard try await database.mayIndex() else { return [] }
         let parameters: [PostgresParameter] = [.name(cluster), .name(hub), .bytes(prefix), .number(Int64(limit))]
         let statement = Schema.listingValues(after: "$3::bytea", limit: "$4")
         return try await database.query(statement, parameters).map { Array($0[0].dropFirst(prefix.count)) }
@@ -100,17 +98,15 @@ extension PostgresStore: FieldIndexing {
     package func gaps(in fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) async throws -> (
         children: [ChildID], next: [UInt8]
     ) {
-        guard try await database.mayIndex() else { return ([], after) }
-        let parameters = scope(of: fields, fields.tags, in: hub) + [.bytes(after), .number(Int64(limit))]
+        let parameters = parameters(ofGapsIn: fields, of: hub, after: after, limit: limit)
         let places = try await database.query(Self.listingGaps, parameters).map { $0[0] }
-        return (places.map(child), (places.last ?? after) + [0])
+        return (places.map(ChildID.init(ofGapAt:)), (places.last ?? after) + [0])
     }
 
     package func countGaps(in fields: FieldSet, of hub: HubID) async throws -> Int {
-        guard try await database.mayIndex() else { return 0 }
-        let parameters = scope(of: fields, fields.tags, in: hub) + [.bytes([]), .number(Int64(Limits.countedGaps))]
+        let parameters = parameters(ofGapsIn: fields, of: hub, after: [], limit: Limits.countedGaps)
         let rows = try await database.query("select int8send(count(*)) from (\(Self.listingGaps)) gaps", parameters)
-        return rows.first.map { number($0[0]) } ?? 0
+        return rows.first.map { Int(bigint: $0[0]) } ?? 0
     }
 
     /// Backfills the fields of stored states whose version is unchanged, and returns how many it has changed.
@@ -134,8 +130,6 @@ extension PostgresStore: FieldIndexing {
 
     /// Builds missing or invalid indexes, unless another node does. Returns what an operator must do, if anything.
     package func keepIndexes(building: @Sendable (String) -> Void) async throws -> String? {
-        if try await !database.mayIndex() { try await database.prepare() }
-        guard try await database.mayIndex() else { return Self.unrevised }
         let repairs = try await database.rows(of: Schema.indexRepairs, []).map {
             String(decoding: $0[0], as: UTF8.self)
         }
@@ -155,11 +149,6 @@ extension PostgresStore: FieldIndexing {
         return nil
     }
 
-    private static let unrevised = """
-        queries read all states of their kind, because PostgreSQL has no process_hub_entries that this role may write. \
-        A node adds that table if its role owns the others, once no long transaction uses process_hub_records
-        """
-
     func parameters(ofFields records: ArraySlice<StoredRecord>) -> [PostgresParameter] {
         [
             .list(records.map { $0.fields?.layout ?? [] }), .list(records.map { $0.fields?.entries ?? [] }),
@@ -167,13 +156,53 @@ extension PostgresStore: FieldIndexing {
         ]
     }
 
-    /// The arguments that select the states of one kind, and the fields that each must have in order not to be a gap.
-    private func scope(of fields: FieldSet, _ tags: [[UInt8]], in hub: HubID) -> [PostgresParameter] {
-        [.name(cluster), .name(hub), .bytes(fields.start), .bytes(fields.kindTag), .list(tags)]
+    private func parameters(ofGapsIn fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) -> [PostgresParameter]
+    {
+        [
+            .name(cluster), .name(hub), .bytes(fields.start), .bytes(fields.kindTag), .list(fields.tags), .bytes(after),
+            .number(Int64(limit)),
+        ]
+    }
+}
+
+/// A row of the answer to a search.
+private enum FoundRow {
+    /// `place` is its sort key, and `search` the number of the search that has found it.
+    case match(place: [UInt8], state: [UInt8], search: Int, selected: [FieldSelection.Stored]?)
+    case listed(value: [UInt8], prefix: [UInt8])
+    case part(AggregatePart)
+    case gap(ChildID)
+    case count(Int)
+
+    init(_ columns: [[UInt8]]) throws {
+        let (what, key, value, number) = (columns[0], columns[1], columns[2], Int(bigint: columns[3]))
+        switch String(decoding: what, as: UTF8.self) {
+        case "match":
+            self = .match(
+                place: key, state: value, search: number, selected: columns.dropFirst(4).first.map(Self.fields))
+        case "value": self = .listed(value: Array(key.dropFirst(value.count)), prefix: value)
+        case "part":
+            self = .part(AggregatePart(prefix: key, count: number, sum: String(decoding: value, as: UTF8.self)))
+        case "gap": self = .gap(ChildID(ofGapAt: key))
+        case "count": self = .count(Int(bigint: key))
+        default: throw PostgresFailure("the driver returned a row that was not asked for")
+        }
     }
 
-    /// Returns the process id in a gap's sort key, where it follows the first zero byte.
-    private func child(at place: [UInt8]) -> ChildID { ChildID(bytes: Array(place.drop { $0 != 0 }.dropFirst())) }
+    /// Reads the column that ``Schema/selecting(from:parameters:)`` adds.
+    private static func fields(in column: [UInt8]) -> [FieldSelection.Stored] {
+        column.split(separator: UInt8(ascii: " ")).map {
+            FieldSelection.Stored(bytes: Array($0.dropFirst()), isVouchedFor: $0.first == UInt8(ascii: "y"))
+        }
+    }
+}
 
-    private func number(_ bytes: [UInt8]) -> Int { bytes.suffix(7).reduce(0) { $0 << 8 | Int($1) } }
+extension ChildID {
+    /// The id in a gap's sort key, where it follows the first zero byte.
+    fileprivate init(ofGapAt place: [UInt8]) { self.init(bytes: Array(place.drop { $0 != 0 }.dropFirst())) }
+}
+
+extension Int {
+    /// Reads a count in the form of `int8send`.
+    fileprivate init(bigint bytes: [UInt8]) { self = bytes.suffix(7).reduce(0) { $0 << 8 | Int($1) } }
 }

@@ -9,15 +9,11 @@ public import HubStores
 /// $0.store = .postgres("postgresql://shop@db/shop")
 /// ```
 ///
-/// It creates its tables when it is first used. A write is rejected if a later version is stored. A state is also
-/// rejected if a ``PostgresAuthority`` in the same database has granted its process to a later instance.
+/// It creates or revises its tables when it is first used. A write is rejected if a later version is stored. A state is
+/// also rejected if a ``PostgresAuthority`` in the same database has granted its process to a later instance.
 ///
 /// All functions throw the driver's errors. The hub logs them and retries.
 public struct PostgresStore: HubStore {
-    // The SQL functions that write, oldest first. Only a database that lacks `put` needs the first three.
-    private static let writing = Schema.change("process_hub_write", parameters: 6)
-    private static let writingAndReading = Schema.change("process_hub_write_and_read", parameters: 10)
-    private static let saving = Schema.change("process_hub_save", parameters: 13)
     private static let putting = Schema.call("process_hub_put", parameters: 17)
     private static let keeping = Schema.call("process_hub_keep", parameters: 14)
     private static let keepingOne = Schema.call("process_hub_keep_one", parameters: 14)
@@ -133,11 +129,9 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
                 batch.removeAll(where: \.needsJointWrite)
                 if batch.isEmpty { continue }
             }
-            let isRevised = try await database.mayCommit()
-            for row in try await isRevised ? put(batch, reading: keys) : writeUnrevised(batch, reading: keys) {
-                // A row names a refused record, unless it has a sixth column that is empty: then it is one that was
-                // read.
-                if row.count != 6 || !row[5].isEmpty {
+            for row in try await put(batch, reading: keys) {
+                // A row names a refused record if its last column is set, and is otherwise one that was read.
+                if row.last?.isEmpty == false {
                     refused.insert(try key(in: row))
                 } else if isLast {
                     found.append(StoredRecord(key: try key(in: row), version: row[3], value: row[4]))
@@ -164,9 +158,6 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
         return zip(records, try await commit(groups)).filter { !$1 }.map(\.0.key)
     }
 
-    /// Whether the database's SQL functions are recent enough to refuse a state whose epoch is below its fence.
-    package func heedsFences() async throws -> Bool { try await database.heedsFences() }
-
     private func fences(of batch: ArraySlice<StoredRecord>, among keys: [StoredRecord.Key]) -> [StoredRecord.Key] {
         let children = Set(batch.map(\.key.child))
         return keys.filter { $0.part == .hub && children.contains($0.child) }
@@ -181,7 +172,7 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
         -> [StoredRecord]?
     {
         guard let hub = keys.first?.hub, keys.allSatisfy({ $0.part == .hub && $0.hub == hub }),
-            !batch.contains(where: \.value.isEmpty), try await database.mayKeep()
+            !batch.contains(where: \.value.isEmpty)
         else { return nil }
         var epochs: [ChildID: [UInt8]] = [:]
         for record in batch where record.key.part == .state {
@@ -190,7 +181,7 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
         let fences = keys.compactMap { key in epochs[key.child].map { StoredRecord(key: key, version: $0, value: []) } }
         guard fences.count == keys.count else { return nil }
         let records = batch.filter { !$0.isSentinelCheck } + batch.flatMap(\.sameCommitRows)
-        if keys.count == 1, database.mayKeepOne, let lone = parameters(keepingOne: records) {
+        if keys.count == 1, let lone = parameters(keepingOne: records) {
             let all = lone + [.name(hub), sentinelChecks(in: batch)]
             return try await database.rows(of: Self.keepingOne, all).first?.first?.isEmpty == false ? fences : nil
         }
@@ -232,21 +223,6 @@ extension PostgresStore: ReadingInWrites, WritingInOrder {
             of: Self.putting, all + [sentinelChecks(in: batch), .list([]), .list([])], columns: 6)
     }
 
-    /// Writes through the older SQL functions, for a database that lacks the revision with `process_hub_put`.
-    private func writeUnrevised(_ batch: ArraySlice<StoredRecord>, reading keys: [StoredRecord.Key]) async throws
-        -> [[[UInt8]]]
-    {
-        let written = parameters(writing: batch)
-        if batch.contains(where: { $0.fields != nil }), try await database.mayIndex() {
-            let all = written + parameters(reading: keys) + parameters(ofFields: batch)
-            return try await database.rows(of: Self.saving, all, columns: 6)
-        }
-        if !keys.isEmpty, try await database.mayReadInWrites() {
-            return try await database.rows(of: Self.writingAndReading, written + parameters(reading: keys), columns: 6)
-        }
-        return try await database.rows(of: Self.writing, written, columns: 3)
-    }
-
     private func parameters(reading keys: [StoredRecord.Key]) -> [PostgresParameter] {
         Array(parameters(for: keys).dropFirst()) + [.number(Int64(Limits.readInWriteBytes))]
     }
@@ -279,9 +255,7 @@ extension PostgresStore: ReadOnlyOpening {
 }
 
 extension PostgresStore: SetupChecking {
-    package func risks() async throws -> [String] {
-        try await Standbys.risks(askedThrough: database.driver) + database.risks()
-    }
+    package func risks() async throws -> [String] { try await Standbys.risks(askedThrough: database.driver) }
 }
 
 extension PostgresStore: TimeTelling {

@@ -3,9 +3,6 @@
 /// A store that can write several records atomically, as transactions need. Its ordinary writes also store a record
 /// atomically with the records that are attached to it as ``StoredRecord/sameCommitRows``.
 package protocol Committing: HubStore {
-    /// Why the store cannot commit yet, and what to do about it; `nil` if it can.
-    func obstacleToCommits() async throws -> String?
-
     /// Writes each group whole, unless ``HubStore/write(_:)`` would refuse one of its records. Neither a crash nor a
     /// dump leaves a part of a group.
     ///
@@ -13,8 +10,4 @@ package protocol Committing: HubStore {
     /// - Returns: whether each group is written. A driver may repeat a statement, so a group that is refused may have
     ///   been written before. After an error, any group may be written, even later.
     func commit(_ groups: [[StoredRecord]]) async throws -> [Bool]
-}
-
-extension Committing {
-    package func obstacleToCommits() async throws -> String? { nil }
 }

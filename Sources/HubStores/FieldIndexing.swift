@@ -10,13 +10,9 @@ package import HubCore
 package protocol FieldIndexing: HubStore {
     /// Finds the matches, the gaps of the first search, and the values after each prefix, all in one snapshot. Gaps and
     /// values are cut off at one more than ``Limits/scannedEntities``.
-    ///
-    /// - Returns: `nil` unless the store is ready for fields.
-    func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws -> IndexAnswer?
+    func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws -> IndexAnswer
 
     /// Counts the entries in each range, up to `limit`, without reading their states.
-    ///
-    /// - Returns: nothing if the store cannot do that yet.
     func sizes(of ranges: [ByteRange], upTo limit: Int, isDescending: Bool, in hub: HubID) async throws -> [RangeSize]
 
     /// The distinct values that follow a prefix in the entries, without the ids.
@@ -37,7 +33,7 @@ package protocol FieldIndexing: HubStore {
     /// Takes or renews a short lease on work that only one node needs to do, and returns whether this node holds it.
     func takesTurn(at work: [UInt8], of hub: HubID) async throws -> Bool
 
-    /// Makes the store ready for fields, and builds its missing or invalid indexes unless another node does.
+    /// Builds the store's missing or invalid indexes unless another node does.
     ///
     /// - Parameter building: is told each statement before it runs.
     /// - Returns: what an operator has to do, if anything.

@@ -5,3 +5,11 @@
 package protocol SetupChecking: Sendable {
     func risks() async throws -> [String]
 }
+
+/// The error of a store or an authority whose server cannot be used until an operator acts. A node that gets it for
+/// its first read, or for a lease, ends with this text instead of trying again.
+package struct SetupRefusal: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}

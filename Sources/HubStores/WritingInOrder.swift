@@ -3,8 +3,5 @@
 /// A shared store that applies the records of one write in their order.
 ///
 /// The exception is a fence, which may take effect after later records. That is the record with the epoch of a
-/// process's newest instance.
-package protocol WritingInOrder: HubStore {
-    /// Whether the store refuses a state from an epoch below its fence, provided that the write reads that fence.
-    func heedsFences() async throws -> Bool
-}
+/// process's newest instance. The store refuses a state from an epoch below its fence, if the write reads that fence.
+package protocol WritingInOrder: HubStore {}

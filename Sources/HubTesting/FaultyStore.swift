@@ -52,13 +52,11 @@ extension FaultyStore: ReadingInWrites where Base: ReadingInWrites {
 }
 
 extension FaultyStore: Committing where Base: Committing {
-    func obstacleToCommits() async throws -> String? { try await base.obstacleToCommits() }
-
     func commit(_ groups: [[StoredRecord]]) async throws -> [Bool] { try await reached().commit(groups) }
 }
 
 extension FaultyStore: FieldIndexing where Base: FieldIndexing {
-    func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws -> IndexAnswer? {
+    func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws -> IndexAnswer {
         try await reached().search(searches, listing: prefixes, in: hub)
     }
 

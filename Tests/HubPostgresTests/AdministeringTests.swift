@@ -19,17 +19,20 @@
 
         @Test(
             "a role that is locked out of the records gets nothing from default privileges", .live,
-            arguments: [(1, false), (3, false), (3, true)])
-        func defaultPrivileges(revision: Int, byRowSecurity: Bool) async throws {
+            arguments: [(3, false), (4, false), (4, true)])
+        func defaultPrivileges(format: Int, byRowSecurity: Bool) async throws {
             let database = try await TestDatabase()
             let (web, reports) = ("w\(database.name)", "r\(database.name)")
             try await database.execute(
                 """
                 create role \(web); create role \(reports);
                 alter default privileges in schema public grant all on tables to \(web);
-                \(SchemaScript.text(upTo: revision))
+                """)
+            try await database.load(format: format)
+            try await database.execute(
+                """
                 \(byRowSecurity ? "alter table process_hub_records enable row level security" : "revoke all on process_hub_records from \(web)");
-                \(revision > 1 ? "grant select on process_hub_entities to \(reports)" : "")
+                \(format > 3 ? "grant select on process_hub_entities to \(reports)" : "")
                 """)
             _ = try await PostgresStore.postgres(database.address).write([Self.state("Parcel:a", 1)])
             #expect(await refusal(of: "perform from process_hub_entities", as: web, in: database).contains("denied"))
@@ -37,7 +40,7 @@
                 await refusal(of: "delete from process_hub_entities", as: "hub", in: database).contains("read-only"))
             let entry = await refusal(of: "insert into process_hub_entries values (1, '')", as: web, in: database)
             #expect(entry.contains(byRowSecurity ? "row-level security" : "denied"))
-            if revision > 1 {
+            if format > 3 {
                 #expect(try await database.execute("set role \(reports); select key from process_hub_entities") == "a")
             }
         }
@@ -87,20 +90,64 @@
             }
         }
 
-        @Test("a revision that was only recorded is reported, and the script makes up for it", .live)
+        @Test("a node whose role may not make or revise the tables refuses to start", .live, arguments: [nil, 2, 7])
+        func refusedStart(format: Int?) async throws {
+            let database = try await TestDatabase()
+            if let format { try await database.load(format: format) }
+            let address = try await database.addModestRole()
+            for isAuthority in [false, true] {
+                let node = Node(name: "a")
+                _ = try Hub("h", on: node) {
+                    if isAuthority { $0.authority = .postgres(address) } else { $0.store = .postgres(address) }
+                }
+                let error = await #expect(throws: HubError.self) { try await node.run() }
+                #expect(error?.code == .invalidConfiguration && error?.message.contains("`phub schema`") == true)
+            }
+            try await database.execute(
+                SchemaScript.text() + (format == nil ? "grant all on all tables in schema public to public" : ""))
+            #expect(try await PostgresStore.postgres(address).write([Self.state("x", 1)]).isEmpty)
+        }
+
+        @Test("every release's tables get the functions and triggers of new ones", .live, arguments: 2...8)
+        func sameSchema(format: Int) async throws {
+            func catalog(of database: TestDatabase) async throws -> String {
+                try await database.execute(
+                    """
+                    select md5(pg_get_functiondef(oid)) || proname from pg_proc
+                    where proname like 'process_hub_%' and proname not like 'process_hub_write%'
+                    union all select pg_get_triggerdef(oid) from pg_trigger
+                    union all select version::text from process_hub_schema order by 1
+                    """)
+            }
+            let (old, new) = (try await TestDatabase(), try await TestDatabase())
+            try await old.load(format: format)
+            for database in [old, new] { try await database.execute(SchemaScript.text()) }
+            #expect(try await catalog(of: old) == catalog(of: new))
+        }
+
+        @Test("revisions that logical replication has only recorded do not count", .live, arguments: [4, 5])
+        func recordedRevisions(format: Int) async throws {
+            let database = try await TestDatabase()
+            try await database.load(format: format)
+            try await database.execute(
+                "insert into process_hub_schema values (-4), (-5), (-6) on conflict do nothing")
+            let store = PostgresStore.postgres(try await database.addModestRole())
+            #expect(await failure { try await store.write([Self.state("x", 1)]) }.contains("phub schema"))
+            try await database.execute(SchemaScript.text(isForSubscriber: true))
+            #expect(try await store.write([Self.state("x", 1)]).isEmpty)
+        }
+
+        @Test("the script writes no row on a subscriber, can be repeated, and refuses a later release's tables", .live)
         func script() async throws {
             let database = try await TestDatabase()
+            try await database.load(format: 2)
             let rows = "select count(*) from process_hub_schema"
-            let subscriber = SchemaScript.text(upTo: 3, isForSubscriber: true)
-            #expect(try await database.execute(Schema.upgrade + ";" + subscriber + rows) == "1")
-            try await database.execute("insert into process_hub_schema values (-1), (-2), (-3), (-4), (-5)")
-            let store = PostgresStore.postgres(database.address)
-            #expect(try await store.risks().contains { $0.contains("phub schema") })
+            #expect(try await database.execute(SchemaScript.text(isForSubscriber: true) + rows) == "1")
             for _ in 0..<2 { #expect(try await database.execute(SchemaScript.text() + rows) == "7") }
-            #expect(try await !store.risks().contains { $0.contains("phub schema") })
             try await database.execute("insert into process_hub_schema values (-99)")
             let driver = LibpqDriver(database.address)
             #expect(await failure { try await driver.rows(of: SchemaScript.text(), []) }.contains("a later release"))
+            #expect(try await PostgresStore(driver).write([Self.state("x", 1)]).isEmpty)
         }
     }
 #endif

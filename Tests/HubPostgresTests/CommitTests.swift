@@ -53,16 +53,5 @@
                 #expect(try await refused.isEmpty)
             }
         }
-
-        @Test("without its function a commit says what to do, and works once that is done", .live)
-        func commitUnrevised() async throws {
-            let database = try await TestDatabase()
-            try await database.execute(SchemaScript.text() + "alter function process_hub_commit rename to hidden")
-            let store = PostgresStore.postgres(database.address)
-            #expect(await failure { try await store.commit([group("ab", 1)]) }.contains("phub schema"))
-            #expect(try await store.write(group("ab", 1)).isEmpty)
-            try await database.execute("alter function hidden rename to process_hub_commit")
-            #expect(try await store.commit([group("ab", 2)]) == [true])
-        }
     }
 #endif

@@ -15,9 +15,6 @@
             Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1))).bytes
         }
 
-        private static let version =
-            "'\\x\(epoch(2).map { String(Int($0) + 256, radix: 16).dropFirst() }.joined())01'::bytea"
-
         private func fence(_ child: ChildID, _ time: UInt64) -> StoredRecord {
             StoredRecord(key: .init(hub: "h\tfences", part: .hub, child: child), version: Self.epoch(time), value: [])
         }
@@ -29,7 +26,6 @@
         @Test("it refuses the save of an earlier instance, and nothing else in its batch", arguments: [true, false])
         func refusal(hasCopy: Bool) async throws {
             let store = PostgresStore.postgres(try await TestDatabase().address)
-            #expect(try await store.heedsFences())
             _ = try await store.write([fence("late", 3), fence("own", 2), fence("copied", 3)])
             let states = ["late", "own", "unfenced", "copied"].dropLast(hasCopy ? 0 : 1).map(state)
             let fences = ["late", "own", "unfenced"].map { fence($0, 0).key }
@@ -83,7 +79,7 @@
             ])
             let lease = try await PostgresTests.lease("b", at: database.address)
             _ = try await lease.claim(PostgresTests.claims(1, 3))
-            // The store still finds the other functions, but fails if it calls one.
+            // The store fails if it calls one of the other functions.
             for name in ["process_hub_put", "process_hub_keep"] {
                 try await database.execute(
                     "drop function \(name); create function \(name)() returns void language sql as ''")
@@ -111,58 +107,12 @@
                 try await store.read(["own", "late", "stale", "c-0", "lost"].map(slot)).map(\.key) == [slot("own")])
         }
 
-        @Test("a role that may not add the function for a lone save does without it")
-        func loneSaveUnrevised() async throws {
-            let database = try await TestDatabase()
-            let user = "u\(database.name)"
-            try await database.execute(
-                """
-                \(SchemaScript.text(upTo: 5))
-                revoke create on schema public from public;
-                create role \(user) login password '\(PostgresServer.password)';
-                grant select, insert, update, delete on all tables in schema public to \(user)
-                """)
-            let store = PostgresStore.postgres(database.server.address(of: database.name, user: user))
-            let key = StoredRecord.Key(hub: HubID("h" + StoreSentinel.hubSuffix), part: .hub, child: "s")
-            let records = [state("own"), StoredRecord(key: key, version: [1], value: StoreSentinel.value)]
-            #expect(try await store.write(records, reading: [fence("own", 0).key]).refused.isEmpty)
-            #expect(try await store.read([state("own").key]) == [state("own")])
-            #expect(try await database.execute("select min(version) from process_hub_schema") == "-5")
-        }
-
-        @Test("it refuses the first save of a node of 1.3, which sets its fence in the same write")
-        func firstSaveOfOlderNode() async throws {
-            let database = try await TestDatabase()
-            _ = try await PostgresStore.postgres(database.address).write([fence("late", 3)])
-            let refused = """
-                select string_agg(convert_from(_child, 'UTF8'), ',') from process_hub_put(
-                    '', '{h,h}', '{state,state}', '{late,own}', array[\(Self.version), \(Self.version)], '{1,1}',
-                    '{}', '{}', '{}', 'h', '{}', '{}', '{}', 0, '{}', '{late,own}', '{"",""}')
-                """
-            #expect(try await database.execute(refused) == "late")
-        }
-
         @Test("a state that was queued before its successor's fence is saved")
         func sameNode() async throws {
             let store = PostgresStore.postgres(try await TestDatabase().address)
             let records = [state("x"), fence("x", 3)]
             let result = try await store.write(records, reading: records.map(\.key))
             #expect(result.refused.isEmpty && result.found.contains(records[0]))
-        }
-
-        @Test("the functions that 1.2 calls refuse too", arguments: ["write_and_read(%)", "save(%, '{}', '{}', '{}')"])
-        func olderNodes(call: String) async throws {
-            let database = try await TestDatabase()
-            let store = PostgresStore.postgres(database.address)
-            _ = try await store.write([fence("late", 3), fence("own", 2)])
-            let arguments = """
-                '', '{h,h}', '{state,state}', '{late,own}', array[\(Self.version), \(Self.version)], '{1,1}',
-                '{"h\tfences","h\tfences"}', '{hub,hub}', '{late,own}', 100
-                """
-            let function = "process_hub_" + call.split(separator: "%").joined(separator: arguments)
-            let refused = "select string_agg(convert_from(_child, 'UTF8'), ',') from \(function) where _refused <> ''"
-            #expect(try await database.execute(refused) == "late")
-            #expect(try await store.read(["late", "own"].map { state($0).key }).map(\.key.child) == ["own"])
         }
     }
 #endif

@@ -126,13 +126,7 @@
                 }
             }
             #expect(try await database.execute("select count(*) from process_hub_records") == "6")
-            let user = "u\(database.name)"
-            try await database.execute(
-                """
-                create role \(user) login password '\(PostgresServer.password)';
-                grant select, insert, update, delete on all tables in schema public to \(user)
-                """)
-            let modest = PostgresStore.postgres(database.server.address(of: database.name, user: user))
+            let modest = PostgresStore.postgres(try await database.addModestRole())
             #expect(try await modest.write([Self.state("x", 1)]).isEmpty)
             try await database.execute("insert into process_hub_schema values (99)")
             let text = await failure { try await PostgresStore.postgres(database.address).write([Self.state("y", 1)]) }

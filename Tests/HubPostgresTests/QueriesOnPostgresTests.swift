@@ -2,13 +2,14 @@
 
 #if Postgres
     import Distributed
-    import HubCore
     import HubPostgres
     import HubTesting
     import ProcessHub
     import TestPostgres
     import TestSupport
     import Testing
+
+    @testable import HubCore
 
     struct Parcel: Codable, Sendable {
         var city = ""
@@ -91,7 +92,7 @@
             }
         }
 
-        @Test("values with their own equality are no gaps, and the entries of 1.2 do not decide them", .live)
+        @Test("values with their own equality are no gaps", .live)
         func ownEquality() async throws {
             let database = try await TestDatabase()
             try await withTestCluster(nodes: 1) { [address = database.address] in
@@ -105,16 +106,6 @@
                 let ada = Letter.Mail(rawValue: "ada")
                 #expect(try await all.where(\.city == "Kiel").where(\.mail == ada).keys().items == ["Ada", "ada"])
                 #expect(try await all.where(\.city == "Kiel").where(\.mail != ada).count() == 1)
-                let shapes = try #require(cluster.hub.fields(of: Letter.kind))
-                let tags = try FieldSet(shapes, of: Letter.kind, stateVersion: nil).tags
-                    .map { String(decoding: $0, as: UTF8.self) }
-                try await database.execute(
-                    """
-                    update process_hub_records set value = 'x', flip = not flip,
-                        layout = convert_to('\(tags.joined())', 'UTF8'), entries = convert_to('\(tags[2])sAda!', 'UTF8')
-                    where part = 'state' and position('far-' in child) > 0
-                    """)
-                #expect(await failure { try await all.where(\.mail == ada).count() }.contains("filling in"))
             }
         }
 
@@ -147,7 +138,7 @@
             }
         }
 
-        @Test("while a large kind has the entries of 1.2, a query is right or says why it cannot be", .live)
+        @Test("the entries of 1.2 decide no query, so a large kind says that it is being indexed", .live)
         func formerEntries() async throws {
             let database = try await TestDatabase()
             try await withTestCluster(nodes: 1) { [address = database.address] in
@@ -156,9 +147,10 @@
             } body: { cluster in
                 try await cluster.hub[Crate.self, "new"].put(.init(city: "Kiel", size: .init(rawValue: 9)))
                 let shapes = try #require(cluster.hub.fields(of: Crate.kind))
-                let tags = try FieldSet(shapes, of: Crate.kind, stateVersion: nil).tags
-                    .map { String(decoding: $0, as: UTF8.self) }
-                // These states cannot be read, so they are never filled in, and only the index can answer.
+                let tags = ([[]] + shapes.map { [$0] }).map {
+                    String(decoding: FieldSet.tag(Crate.kind, $0), as: UTF8.self)
+                }
+                // These states cannot be read, so they are never filled in.
                 try await database.execute(
                     """
                     insert into process_hub_records (cluster, hub, part, child, version, value, layout, entries)
@@ -169,16 +161,11 @@
                     from process_hub_records, generate_series(1, 10002) n where (part, child) = ('state', 'Crate:new')
                     """)
                 let all = cluster.hub.query(Crate.self).deadline(.seconds(120))
-                #expect(try await all.where(\.city == "Kiel").count() == 10_003)
-                #expect(try await all.where(\.size <= Crate.Rank(rawValue: 1)).count() == 6_669)
-                #expect(try await all.count() == 10_003)
-                #expect(try await all.where(\.size == Crate.Rank(rawValue: 1)).count() == 3_334)
-                let ranked = all.where(\.rank == Crate.Rank(rawValue: 5))
-                #expect(await failure { try await ranked.keys() }.contains("filling in"), "too many values to check")
-                #expect(try await all.sorted(by: \.size).limit(2).keys().items == ["new", "10001"])
-                #expect(
-                    await failure { try await all.sorted(by: \.rank).keys() }.contains("make its rawValue the field"))
-                #expect(await failure { try await all.where(\.city == "Köln").keys() }.contains("filling in"))
+                for query in [all, all.where(\.city == "Kiel"), all.where(\.size <= Crate.Rank(rawValue: 1))] {
+                    let error = await #expect(throws: HubError.self) { try await query.count() }
+                    #expect(error?.code == .overloaded && error?.message.contains("filling in") == true)
+                }
+                #expect(await failure { try await all.sorted(by: \.size).limit(2).keys() }.contains("filling in"))
             }
         }
 
@@ -245,14 +232,9 @@
             let (database, valid) = (
                 try await TestDatabase(), "select count(*) from pg_index where indisvalid and indexrelid"
             )
-            let (owner, user) = (PostgresStore.postgres(database.address), "u\(database.name)")
+            let owner = PostgresStore.postgres(database.address)
             _ = try await owner.write([Self.state("x", 1)])
-            try await database.execute(
-                """
-                create role \(user) login password '\(PostgresServer.password)';
-                grant select, insert, update, delete on all tables in schema public to \(user)
-                """)
-            let modest = PostgresStore.postgres(database.server.address(of: database.name, user: user))
+            let modest = PostgresStore.postgres(try await database.addModestRole())
             let advice = try #require(try await modest.keepIndexes { _ in })
             #expect(advice.contains("run: create index concurrently if not exists process_hub_records_layouts on"))
             let layouts = "= to_regclass('process_hub_records_layouts')"

@@ -121,35 +121,7 @@
             }
         }
 
-        @Test(
-            "the functions of 1.0.0 are revised under a write in flight, by a role that may, and keep their version",
-            .live)
-        func revision() async throws {
-            try await database.execute(Schema.upgrade)
-            let user = "u\(database.name)"
-            try await database.execute(
-                """
-                create role \(user) login password '\(PostgresServer.password)';
-                grant select, insert, update, delete on all tables in schema public to \(user)
-                """)
-            let a = try await Session("a", at: database.server.address(of: database.name, user: user))
-            let versions = "select min(version), max(version) from process_hub_schema"
-            try await a.claim("x", 1)
-            #expect(try await a.store.delete([record]))
-            #expect(try await a.store.write([record], reading: [record.key]).found.isEmpty)
-            #expect(try await database.execute(versions) == "1|1")
-            try await a.run("begin")
-            #expect(try await a.store.write([record]).isEmpty)
-            let b = try await Session("b", at: database.address)
-            #expect(try await database.execute(versions) == "-1|1")
-            async let granted: Void = b.claim("x", 2, after: 1)
-            try await untilOneWaits()
-            try await a.run("commit")
-            try await granted
-            #expect(try await a.store.write([record]) == [record.key])
-        }
-
-        @Test("the choice of lz4 gives way to a long transaction, and to an operator's own", .live)
+        @Test("the choice of lz4 waits for no long transaction, and gives way to an operator's own", .live)
         func compression() async throws {
             let a = try await Session("a", at: database.address)
             let methods = "select enumvals from pg_settings where name = 'default_toast_compression'"
@@ -166,7 +138,7 @@
             try await database.execute(undo + " set compression default")
             try await a.run("begin")
             try await a.run("select from process_hub_records")
-            #expect(try await methodAfterStart().hasSuffix("l") == false)
+            #expect(await failure { try await methodAfterStart() }.contains("a long transaction uses them"))
             try await a.run("commit")
             #expect(try await methodAfterStart() == "is l")
             try await database.execute(undo + " set compression pglz")

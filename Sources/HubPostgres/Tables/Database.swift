@@ -1,21 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubStores
 internal import Synchronization
 
-/// Wraps a driver, and creates or upgrades the hub's tables before the first statement.
-///
-/// The node's role may lack the privilege to apply the optional `Schema.revisions`. The `may…` functions tell which of
-/// them this database has, so that the store can fall back to older statements.
+/// Wraps a driver, and creates or revises the hub's tables before the first statement.
 final class Database: Sendable {
     let driver: any PostgresDriver
     private let isPrepared = Atomic(false)
     private let hasSeenTables = Atomic(false)
-    private let hasReadingWrite = Atomic(false)
-    private let hasEntries = Atomic(false)
-    private let hasSizes = Atomic(false)
-    private let hasCommits = Atomic(false)
-    private let hasKeep = Atomic(false)
-    private let hasKeepOne = Atomic(false)
     private let isReadOnly: Bool
     private let queries: Turns
 
@@ -55,70 +47,15 @@ final class Database: Sendable {
         try await queries.take { try await read(statement, parameters, columns: columns) }
     }
 
-    func mayReadInWrites() async throws -> Bool {
-        if !isPrepared.load(ordering: .acquiring) { try await prepare() }
-        return hasReadingWrite.load(ordering: .relaxed)
-    }
-
-    /// Whether the table for fields exists, and this role may write it.
-    func mayIndex() async throws -> Bool {
-        if !isPrepared.load(ordering: .acquiring) { try await prepare() }
-        return hasEntries.load(ordering: .relaxed)
-    }
-
-    /// Whether this role may call `process_hub_put` and `process_hub_commit`, which transactions need.
-    func mayCommit() async throws -> Bool {
-        if !isPrepared.load(ordering: .acquiring) { try await prepare() }
-        return hasCommits.load(ordering: .relaxed)
-    }
-
-    /// Whether this role may call `process_hub_keep`, the fast path of a save.
-    func mayKeep() async throws -> Bool { try await mayCommit() && hasKeep.load(ordering: .relaxed) }
-
-    /// Whether this role may call `process_hub_keep_one`. It is known once ``mayKeep()`` has returned.
-    var mayKeepOne: Bool { hasKeepOne.load(ordering: .relaxed) }
-
-    /// Whether this role may call `process_hub_sizes`. Only `true` is cached: an administrator may add it at any time.
-    func mayCountRanges() async throws -> Bool {
-        guard try await mayIndex() else { return false }
-        if hasSizes.load(ordering: .relaxed) { return true }
-        let mayCount = try await !queries.take { try await rows(of: Schema.mayCountRanges, []) }.isEmpty
-        hasSizes.store(mayCount, ordering: .relaxed)
-        return mayCount
-    }
-
-    /// Whether the SQL functions refuse the saves of a replaced instance, which the revision ``Schema/fences`` adds.
-    func heedsFences() async throws -> Bool {
-        try await mayCommit() ? !rows(of: Schema.heedsFences, []).isEmpty : false
-    }
-
-    /// Retries ``Schema/safeguards`` if that revision is missing, and returns a warning if it still is.
-    func risks() async throws -> [String] {
-        let question = "select ''::bytea where \(Schema.lacksSafeguards)"
-        if try await driver.rows(of: question, []).isEmpty { return [] }
-        try await prepare()
-        if try await driver.rows(of: question, []).isEmpty { return [] }
-        return [
-            "the view process_hub_entities may let other roles read fields and delete states, and this node cannot "
-                + "revise it: as the owner of the tables, run the SQL that `phub schema` prints"
-        ]
-    }
-
-    /// Creates or upgrades the tables, and notes which functions are usable. It reads the schema's version first, so
-    /// that a role that may not create tables can use existing ones.
-    func prepare() async throws {
+    /// Creates or revises the tables. It reads their status first, so that a role that may not change them can use them.
+    ///
+    /// - Throws: `SetupRefusal` if they need a change that this role may not make.
+    private func prepare() async throws {
         let hadTables = hasSeenTables.load(ordering: .acquiring)
-        var version = 0
-        var revision = 0
-        if try await !driver.rows(of: Schema.exists, []).isEmpty {
-            let row = try await driver.rows(of: Schema.version, []).first ?? []
-            let numbers = row.map { Int(String(decoding: $0, as: UTF8.self)) ?? 0 }
-            version = numbers.first ?? 0
-            revision = numbers.last ?? 0
-        }
-        guard version <= Schema.steps.count else {
+        let (version, isRevised) = try await status()
+        guard version <= SchemaScript.version else {
             throw PostgresFailure(
-                "the hub's tables have version \(version), and this release knows only \(Schema.steps.count)")
+                "the hub's tables have version \(version), and this release knows only \(SchemaScript.version)")
         }
         // New tables would make every sleeping process answer as if it were new.
         if version == 0, hadTables {
@@ -130,20 +67,24 @@ final class Database: Sendable {
             guard version > 0 else { throw PostgresFailure("no hub has used this database") }
             return isPrepared.store(true, ordering: .releasing)
         }
-        if version < Schema.steps.count { _ = try await driver.rows(of: Schema.upgrade, []) }
+        if !isRevised {
+            _ = try await driver.rows(of: SchemaScript.attempt, [])
+            guard try await status().isRevised else { throw Self.unrevised }
+        }
         hasSeenTables.store(true, ordering: .releasing)
-        if revision < Schema.revisions.count { _ = try await driver.rows(of: Schema.revise, []) }
-        let mayRead = try await !driver.rows(of: Schema.mayReadInWrites, []).isEmpty
-        hasReadingWrite.store(mayRead, ordering: .relaxed)
-        let mayIndex = try await !driver.rows(of: Schema.mayIndex, []).isEmpty
-        hasEntries.store(mayIndex, ordering: .relaxed)
-        let mayCommit = try await !driver.rows(of: Schema.mayCommit, []).isEmpty
-        hasCommits.store(mayIndex && mayCommit, ordering: .relaxed)
-        let mayKeep = try await !driver.rows(of: Schema.mayKeep, []).isEmpty
-        hasKeep.store(mayKeep, ordering: .relaxed)
-        let mayKeepOne = try await !driver.rows(of: Schema.mayKeepOne, []).isEmpty
-        hasKeepOne.store(mayKeepOne, ordering: .relaxed)
-        hasSizes.store(false, ordering: .relaxed)
         isPrepared.store(true, ordering: .releasing)
     }
+
+    /// The version is 0 if there are no tables.
+    private func status() async throws -> (version: Int, isRevised: Bool) {
+        if try await driver.rows(of: SchemaScript.exists, []).isEmpty { return (0, false) }
+        let row = try await driver.rows(of: SchemaScript.status, []).first ?? []
+        let texts = row.map { String(decoding: $0, as: UTF8.self) }
+        return (texts.first.flatMap { Int($0) } ?? 0, texts.last == "true")
+    }
+
+    private static let unrevised = SetupRefusal(
+        "PostgreSQL lacks tables or functions that this release needs, and this node's role may not create, revise or "
+            + "use them. As the owner of the tables, run the SQL that `phub schema` prints, and grant the role their use"
+    )
 }

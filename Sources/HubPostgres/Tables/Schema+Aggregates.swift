@@ -27,11 +27,10 @@ extension Schema {
         guard search.cut != nil, search.tests.isEmpty else {
             return "select _place, 0 from \(findCall(ofSearch: number)) where _what = 'match'"
         }
-        // Each search has the 18 parameters of `process_hub_find`: 7 and 8 are its range, and 14 is its `cut`.
-        let first = 18 * number
+        func own(_ parameter: FindParameter) -> String { parameter.placeholder(ofSearch: number) }
         return """
-            select entry, $\(first + 14)::integer from process_hub_entries
-            where scope = process_hub_lock($1, $2) and entry >= $\(first + 7) and entry < $\(first + 8)
+            select entry, \(own(.cut))::integer from process_hub_entries
+            where scope = process_hub_lock($1, $2) and entry >= \(own(.low)) and entry < \(own(.high))
             """
     }
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The SQL functions for writes: `process_hub_put` accepts or refuses each record on its own, and `process_hub_commit`
-// writes groups of records atomically. The older functions in `Schema.swift` serve older nodes, and databases without
-// this revision.
+// writes groups of records atomically.
 //
 // In the SQL, `_witnesses` has the hub, part, child and version of each *sentinel check*. Such a check is not written:
 // it tests that the store still has a higher version of that record, and so has not lost writes.
@@ -11,14 +10,6 @@
 // leaves out the states whose process an authority has granted to a later instance, and `unlessFenced` those below
 // their fence.
 extension Schema {
-    static let commits = put + "\n" + commit
-
-    /// Returns a row if this role may call both functions.
-    static let mayCommit = """
-        select ''::bytea where has_function_privilege(to_regproc('process_hub_put')::oid, 'execute')
-            and has_function_privilege(to_regproc('process_hub_commit')::oid, 'execute')
-        """
-
     /// The array parameters as rows. The arrays of fields may be empty. Unlike `unnest` in a `from` clause, this form
     /// fills no temporary tables.
     private static let givenRecords = """
@@ -72,7 +63,7 @@ extension Schema {
     }
 
     /// An optional condition on a save: if `_bounded` names the process, the stored version must not exceed the
-    /// matching item of `_bounds`. Only nodes of 1.3 send bounds.
+    /// matching item of `_bounds`. 1.6 passes both parameters, empty, so they must stay.
     private static let isWithinBounds = """
         excluded.version = stored.version or stored.part <> 'state'
             or (stored.version > _bounds[array_position(_bounded, stored.child)]) is not true
@@ -88,7 +79,7 @@ extension Schema {
         get diagnostics _count = row_count;
         """
 
-    /// The general write function. It compares sentinel checks with the stored versions, and does not write them.
+    /// The general write function. It locks rows in key order, so writers cannot deadlock.
     static let put = saving(
         "process_hub_put",
         """
@@ -111,7 +102,7 @@ extension Schema {
             _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[],
             \(parameters))
         returns table (_hub bytea, _part bytea, _child bytea, _version bytea, _value bytea, _refused bytea)
-        language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$
+        language plpgsql \(keptPlans) as $$
         declare
             _first integer := array_position(_parts, 'state'); _count bigint; _unused text;
             _fenced bytea[] := '{}'; _late bytea[]; \(constants)
@@ -149,7 +140,7 @@ extension Schema {
     /// Writes each group of records atomically, and returns the names of the refused groups. If a record is stale, the
     /// exception rolls the write back and frees its locks, and the other groups are written again. So rows are always
     /// locked in the same order as in any other write.
-    private static let commit = """
+    static let commit = """
         create or replace function process_hub_commit(
             _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[],
             _layouts bytea[], _entries bytea[], _fields bytea[], _home bytea, _groups bytea[])

@@ -1,32 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The schema revision that makes PostgreSQL enforce fencing. Each instance writes its epoch to the process's fence row
-// when it starts. A state from a lower epoch is refused, so a replaced instance cannot save. The older write functions
-// are redefined too, so the rule also binds nodes of earlier releases.
+// The SQL that makes PostgreSQL enforce fencing. Each instance writes its epoch to the process's fence row when it
+// starts. A state from a lower epoch is refused, so a replaced instance cannot save.
 //
 // Only writes that read their fence, or pass `_bounds`, are checked: those are the saves that a reply may wait for. A
 // copy of a store, and the last save of a kind that saves at intervals, may rightly be older than the fence.
 //
-// `saving` generates a write function, and `put` and `keep` are the general and the fast one. In them, `_first` is the
-// position of the first state, and `_bounded` names the processes for which a node of release 1.3 passes `_bounds`.
+// In the SQL, `_first` is the position of the first state, and `_bounded` names the processes that have `_bounds`.
 extension Schema {
-    static let fences = [
-        put, keep,
-        saving("process_hub_write_and_read", readParameters, constants: noFields + noConditions),
-        saving(
-            "process_hub_save", "\(readParameters), _layouts bytea[], _entries bytea[], _fields bytea[]",
-            constants: noConditions),
-    ].joined(separator: "\n")
+    /// No node calls this function. Its source shows that the write functions enforce fences, and 1.6 reads it too.
+    static let save = saving(
+        "process_hub_save", "\(readParameters), _layouts bytea[], _entries bytea[], _fields bytea[]",
+        constants: "_home bytea := ''; _witnesses bytea[] := '{}'; _bounded bytea[] := '{}'; _bounds bytea[] := '{}';")
 
-    /// Returns a row if this revision is applied.
+    /// An SQL condition: the write functions are recent enough to enforce fences.
     static let heedsFences = """
-        select ''::bytea from pg_proc where oid = to_regproc('process_hub_save') and position('_fenced' in prosrc) > 0
-        """
-
-    /// This and `noConditions` declare empty values for the parameters that the older write functions lack.
-    private static let noFields = "_layouts bytea[] := '{}'; _entries bytea[] := '{}'; _fields bytea[] := '{}';"
-    private static let noConditions = """
-        _home bytea := ''; _witnesses bytea[] := '{}'; _bounded bytea[] := '{}'; _bounds bytea[] := '{}';
+        exists (select from pg_proc where oid = to_regproc('process_hub_save') and position('_fenced' in prosrc) > 0)
         """
 
     /// Wraps `write` in the check of the fences. It writes first, and then locks the fences until the commit. So a new

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// The schema revision that indexes the fields of entities for queries. `FieldRow` in HubCore defines the bytes, and no
+// The SQL that indexes the fields of entities for queries. `FieldRow` in HubCore defines the bytes, and no
 // statement here knows a field's name or type.
 //
 // A state's row has three unindexed columns for its fields: `entries` has the values, as bytes that sort like them;
@@ -13,16 +13,11 @@ internal import HubCore
 // A state that was saved without a field that a query needs is a *gap*, which the index cannot answer for.
 // `process_hub_lock` hashes a cluster and a hub into the `scope` of their entries, and takes no lock.
 extension Schema {
-    static let fields = [columns, triggers, save, gaps, find, fill, view].joined(separator: "\n")
+    static let fields = [columns, triggers, view].joined(separator: "\n")
+    static let queries = [gaps, find, fill].joined(separator: "\n")
 
-    static let lacksFields = """
-        not exists (select from pg_trigger where (tgrelid, tgname) = ('process_hub_records'::regclass, 'process_hub_changed'))
-        """
-
-    /// Adds the columns and the table. Saves queue behind an `alter table` that waits for its lock, so the lock timeout
-    /// is short. Roles get the same privileges on the entries as on the records.
+    /// Adds the columns and the table. Roles get the same privileges on the entries as on the records.
     private static let columns = """
-        perform set_config('lock_timeout', '1s', true);
         alter table process_hub_records
             add layout bytea not null default '', add entries bytea not null default '',
             add fields bytea not null default '', add flip boolean not null default false;
@@ -55,21 +50,6 @@ extension Schema {
     /// The triggers that keep `process_hub_entries` current. Only a save with fields and `process_hub_fill` toggle the
     /// column `flip`. Any other change of a state, as by an earlier release, clears its fields.
     private static let triggers = """
-        create or replace function process_hub_index()
-        returns trigger language plpgsql
-        set search_path from current set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$
-        declare
-            _old text[] := '{}'; _new text[] := '{}'; _item text;
-            _scope bigint := process_hub_lock(coalesce(old.cluster, new.cluster), coalesce(old.hub, new.hub));
-        begin
-            if tg_op = 'TRUNCATE' then
-                truncate process_hub_entries;
-                return null;
-            elsif tg_op = 'UPDATE' and new.flip = old.flip then
-                new.layout := ''; new.entries := ''; new.fields := '';
-            end if;
-            \(entryChanges)
-        end $$;
         create trigger process_hub_changed before update of cluster, hub, child, value, entries on process_hub_records
         for each row when (case when new.flip = old.flip then old.layout <> '' else new.entries <> old.entries end)
         execute function process_hub_index();
@@ -101,37 +81,6 @@ extension Schema {
             insert into process_hub_entries values (_scope, \(entry(of: "new"))) on conflict do nothing;
         end loop;
         return new;
-        """
-
-    /// Like `process_hub_write_and_read`, with fields.
-    private static let save = """
-        create or replace function process_hub_save(
-            _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[],
-            _read_hubs bytea[], _read_parts bytea[], _read_children bytea[], _bytes bigint,
-            _layouts bytea[], _entries bytea[], _fields bytea[])
-        returns table (_hub bytea, _part bytea, _child bytea, _version bytea, _value bytea, _refused bytea)
-        language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
-            perform process_hub_begin();
-            \(ownerLocks)
-            return query with written as (
-                insert into process_hub_records as stored
-                    (cluster, hub, part, child, version, value, layout, entries, fields, removed)
-                select _cluster, given.*, case when given.value = '' then now() end
-                from unnest(_hubs, _parts, _children, _versions, _values, _layouts, _entries, _fields)
-                    given (hub, part, child, version, value, layout, entries, fields)
-                \(unlessGranted)
-                order by given.hub, given.part, given.child
-                on conflict (cluster, hub, part, child) do update
-                set version = excluded.version, value = excluded.value, removed = \(lazyRemoval),
-                    layout = excluded.layout, entries = excluded.entries, fields = excluded.fields,
-                    flip = not stored.flip
-                where excluded.version >= stored.version
-                returning hub, part, child)
-            select *, ''::bytea, ''::bytea, 'y'::bytea
-            from (select * from unnest(_hubs, _parts, _children) except select * from written) refused;
-            \(oldTombstones)
-            \(lockedRead)
-        end $$;
         """
 
     /// A state's sort key, by layout and then by id. It is one value, so that the planner cannot prefer the primary
@@ -205,6 +154,14 @@ extension Schema {
         """
     }
 
+    /// The parameters of `process_hub_find`, in their order. A statement has all of them for each of its searches.
+    enum FindParameter: Int, CaseIterable {
+        case cluster, hub, start, kind, tags, gaps, low, high, needles, lows, highs, signs
+        case how, cut, sort, after, count, bytes
+
+        func placeholder(ofSearch search: Int = 0) -> String { "$\(search * Self.allCases.count + rawValue + 1)" }
+    }
+
     /// Answers an `IndexSearch`. A stable function has one snapshot, so no state is missed between gaps and matches.
     private static let find = """
         create or replace function process_hub_find(
@@ -228,10 +185,9 @@ extension Schema {
         end $$;
         """
 
-    /// One statement, so that searches and listings share a snapshot. If they are several, a fourth column numbers the
-    /// searches. The last parameters are the prefixes to list.
+    /// One statement, so that searches and listings share a snapshot. Its rows are `FoundRow`s. The last parameters are
+    /// the prefixes to list.
     static func finding(searches: Int, listings: Int) -> String {
-        if searches + listings == 1 { return call("process_hub_find", parameters: 18) + earlyLocks }
         let calls = (0..<searches).map { "select *, int8send(\($0)) from \(findCall(ofSearch: $0))" }
         return union(of: calls, searches: searches, listings: listings)
     }
@@ -255,14 +211,14 @@ extension Schema {
     }
 
     static func findCall(ofSearch search: Int) -> String {
-        "process_hub_find(\((1...18).map { "$\(18 * search + $0)" }.joined(separator: ", ")))"
+        "process_hub_find(\(FindParameter.allCases.map { $0.placeholder(ofSearch: search) }.joined(separator: ", ")))"
     }
 
     /// Joins selections of four columns and the listings, whose prefixes follow the parameters of the searches.
     static func union(of selections: [String], searches: Int, listings: Int) -> String {
         let lists = (0..<listings).map { listing in
-            let prefix = "$\(18 * searches + listing + 1)::bytea"
-            let values = listingValues(after: prefix, limit: "$6")
+            let prefix = "$\(FindParameter.allCases.count * searches + listing + 1)::bytea"
+            let values = listingValues(after: prefix, limit: FindParameter.gaps.placeholder())
             return "select 'value'::bytea, value, \(prefix), ''::bytea from (\(values)) listing"
         }
         return "select * from (\((selections + lists).joined(separator: " union all "))) found" + earlyLocks

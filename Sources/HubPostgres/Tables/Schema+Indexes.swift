@@ -3,14 +3,8 @@
 // SQL that builds and repairs the two indexes that entity queries need. A node builds them concurrently with saves.
 //
 // One is the key of `process_hub_entries`, which has the field values. The other orders states by their *layout*, the
-// fields that they were saved with, and then by id (`place`). The schema's version -2 records the revision for queries.
+// fields that they were saved with, and then by id (`place`).
 extension Schema {
-    /// Returns a row if the revision for queries is applied, and this role may write its index table.
-    static let mayIndex = """
-        select ''::bytea from process_hub_schema
-        where version = -2 and has_table_privilege(to_regclass('process_hub_entries')::oid, 'insert')
-        """
-
     /// Selects the statements that fix the indexes, or none while anyone builds an index of their tables. An
     /// interrupted build leaves an invalid index, and an interrupted `reindex` leaves an invalid copy beside the
     /// original.

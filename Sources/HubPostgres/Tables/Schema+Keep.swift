@@ -11,17 +11,13 @@
 // `_layouts`, `_entries` and `_fields` are the states' fields for queries, and a save with fields toggles `flip` so
 // that the trigger keeps them. A state's version begins with the 16 bytes of its epoch. `PH003` only undoes the write.
 extension Schema {
-    static let mayKeep = """
-        select ''::bytea where has_function_privilege(to_regproc('process_hub_keep')::oid, 'execute')
-        """
-
     /// Takes the locks of ``put`` in the same order. If anything is unusual, it undoes its write and returns no bytes.
     static let keep = """
         create or replace function process_hub_keep(
             _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[],
             _layouts bytea[], _entries bytea[], _fields bytea[], _home bytea,
             _fences bytea, _checked bytea[], _epochs bytea[], _witnesses bytea[])
-        returns bytea language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$
+        returns bytea language plpgsql \(keptPlans) as $$
         declare _first integer := array_position(_parts, 'state'); _count bigint; _unused text;
         begin
             _unused := process_hub_begin();
@@ -46,10 +42,6 @@ extension Schema {
         end $$;
         """
 
-    static let mayKeepOne = """
-        select ''::bytea where has_function_privilege(to_regproc('process_hub_keep_one')::oid, 'execute')
-        """
-
     /// Like ``keep``, for one state under its fence and the new sentinel that each write carries. It has the same
     /// settings, locks and checks, and is quicker because it unpacks and sorts no arrays. The sentinel's hub must sort
     /// after the state's, so that the rows are locked in key order.
@@ -59,7 +51,7 @@ extension Schema {
             _layout bytea, _entries bytea, _fields bytea,
             _sentinels bytea, _sentinel bytea, _sentinel_version bytea, _sentinel_value bytea,
             _fences bytea, _witnesses bytea[])
-        returns bytea language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$
+        returns bytea language plpgsql \(keptPlans) as $$
         declare _count bigint; _unused text;
         begin
             _unused := process_hub_begin();

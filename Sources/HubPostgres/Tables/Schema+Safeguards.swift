@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The schema revision that keeps the query tables safe from what administrators do: default privileges, row security, a
+// The SQL that keeps the query tables safe from what administrators do: default privileges, row security, a
 // renamed schema and `truncate`.
 //
 // `process_hub_records` holds the states. Triggers copy their field values into the index table `process_hub_entries`
@@ -8,43 +8,46 @@
 // An update that does not toggle a record's `flip` column brings no field values, so the trigger clears the old ones.
 // `process_hub_lock` hashes a cluster and a hub into the key of their entries, and takes no lock.
 extension Schema {
-    /// The whole revision. It changes `process_hub_entries` last, because saves wait while that table is locked.
+    /// Adds the index of fields if it is missing, and guards it. Saves queue behind a statement that waits for a table's
+    /// lock, so the lock timeout is short. For the same reason, `process_hub_entries` is changed last.
     static let safeguards = """
         perform set_config('lock_timeout', '1s', true);
-        \(triggerFunctions)
+        \(revocation)
+        \(indexing)
+        if not exists (select \(changeTrigger)) then
+        \(fields)
+        end if;
         if to_regclass('process_hub_entities') is not null then
         \(readOnlyView)
         end if;
         \(unchosenGrants)
-        if to_regclass('process_hub_entries') is not null then
         \(refill)
         \(rowSecurity)
-        end if;
         """
 
-    /// An SQL condition: the database has the revision for queries, but not this one.
-    static let lacksSafeguards = """
-        exists (
-            select from pg_trigger join pg_proc on pg_proc.oid = tgfoid
-            where (tgrelid, tgname) = (to_regclass('process_hub_records'), 'process_hub_changed')
-                and position('tg_table_schema' in prosrc) = 0)
+    /// An SQL condition: ``safeguards`` has run.
+    static let hasSafeguards = "exists (select \(changeTrigger) and position('tg_table_schema' in prosrc) > 0)"
+
+    private static let changeTrigger = """
+        from pg_trigger join pg_proc on pg_proc.oid = tgfoid
+        where (tgrelid, tgname) = (to_regclass('process_hub_records'), 'process_hub_changed')
         """
 
     /// Points the search path at the table's current schema. A trigger may fire under any search path, and its
     /// function's own path is out of date once the schema is renamed. The function's `set` clause restores the path on
     /// return.
-    private static let ownSchema = """
+    static let ownSchema = """
         if current_schema() is distinct from tg_table_schema then
             perform set_config('search_path', quote_ident(tg_table_schema), true);
         end if;
         """
 
-    /// The trigger functions, with `ownSchema`. If one statement truncates both tables, the trigger finds the entries
-    /// in use, and deletes them instead.
-    private static let triggerFunctions = """
+    /// The function of the triggers that keep the entries current. If one statement truncates both tables, it finds the
+    /// entries in use, and deletes them instead.
+    private static let indexing = """
         create or replace function process_hub_index()
         returns trigger language plpgsql
-        set search_path from current set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$
+        set search_path from current \(keptPlans) as $$
         declare
             _old text[] := '{}'; _new text[] := '{}'; _item text; _scope bigint;
         begin
@@ -61,12 +64,6 @@ extension Schema {
             end if;
             _scope := process_hub_lock(coalesce(old.cluster, new.cluster), coalesce(old.hub, new.hub));
             \(entryChanges)
-        end $$;
-        create or replace function process_hub_revoke()
-        returns trigger language plpgsql set search_path from current as $$ begin
-            \(ownSchema)
-            update process_hub_leases set revoked = true where (cluster, hub, lease) = (old.cluster, old.hub, old.lease);
-            return null;
         end $$;
         """
 

@@ -4,10 +4,6 @@
 // index. As a plain statement, it would get a plan that reads whole ranges.
 // `process_hub_lock` hashes a cluster and a hub into the `scope` of their entries, and takes no lock.
 extension Schema {
-    static let mayCountRanges = """
-        select ''::bytea where has_function_privilege(to_regproc('process_hub_sizes')::oid, 'execute')
-        """
-
     /// Returns a row for each range, in their order: the count, and the entry at which counting stopped if it reached
     /// the limit.
     static let sizes = """

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The SQL of the PostgreSQL store and authority: their tables, the functions that change them, and the migrations.
+/// The SQL of the PostgreSQL store and authority: their tables, and the functions that change them.
+/// ``SchemaScript`` creates and revises them.
 ///
 /// `process_hub_records` has all stored records; one with an empty value is a tombstone. The authority grants each
 /// process (`child`) to one node (`process_hub_owners`) under that node's lease (`process_hub_leases`). A grant names
@@ -14,38 +15,9 @@
 /// shared locks on their owners' rows, or else on the hub's advisory lock. So it is either committed before a grant,
 /// and read by the new owner, or sees the grant and is refused.
 enum Schema {
-    /// The mandatory migrations: step `n` leads from version `n` to the next. A step that was released never changes.
-    /// Functions outlast `drop table`, so they use `create or replace`.
-    static let steps = [
-        [tables, helpers, reads, write(after: hubLocks), leases, claim(), release(by: releaseOfEach)].joined(
-            separator: "\n")
-    ]
-
-    /// The optional migrations: every release works both with and without them. Revision `n` is recorded as the version
-    /// `-n`, because a release refuses tables whose highest version it does not know.
-    ///
-    /// `isMissing` is an SQL condition on the catalog, or just `true` for a change that is safe to repeat. The recorded
-    /// version alone does not prove a revision, because logical replication copies that row without the change.
-    static let revisions: [(change: String, isMissing: String)] = [
-        (
-            [
-                write(after: ownerLocks, removed: lazyRemoval), writeAndRead, claim(after: firstGrants),
-                release(by: releaseOfAll), keptPlans,
-            ].joined(separator: "\n"), "true"
-        ),
-        (fields, lacksFields), (compression, "true"),
-        ([sizes, commits, safeguards].joined(separator: "\n"), lacksSafeguards), (fences, "true"), (keepOne, "true"),
-    ]
-
-    static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
-    static let mayReadInWrites = """
-        select ''::bytea where has_function_privilege(to_regproc('process_hub_write_and_read')::oid, 'execute')
-        """
-    /// Selects the schema's version and its latest revision.
-    static let version = """
-        select convert_to(max(version)::text, 'UTF8'), convert_to(greatest(0, -min(version))::text, 'UTF8')
-        from process_hub_schema having count(*) > 0
-        """
+    /// All functions but those of triggers. They outlast `drop table`, so they use `create or replace`.
+    static let functions = [helpers, reads, leases, claim, release, put, commit, keep, keepOne, save, queries, sizes]
+        .joined(separator: "\n")
 
     /// A statement that calls a writing function with warnings turned on.
     ///
@@ -70,56 +42,6 @@ enum Schema {
         statement.hasPrefix("select * from process_hub_") && statement.hasSuffix(")")
     }
 
-    /// Applies the missing steps. Nodes that start together take turns.
-    static var upgrade: String {
-        let changes = steps.enumerated().map { version, step in
-            """
-            if not exists (select from process_hub_schema where version > \(version)) then
-            \(step)
-            insert into process_hub_schema values (\(version + 1));
-            end if;
-            """
-        }
-        return """
-            do $upgrade$ begin
-            perform pg_advisory_xact_lock(hashtextextended('process_hub_schema', 0));
-            create table if not exists process_hub_schema (version integer primary key);
-            \(changes.joined(separator: "\n"))
-            end $upgrade$
-            """
-    }
-
-    /// Applies the missing revisions, as far as the role may and no lock is in the way. It does so in the schema of the
-    /// tables.
-    static var revise: String {
-        let changes = revisions.enumerated().map { revision, content in
-            """
-            if not exists (select from process_hub_schema where version < \(-revision)) then
-            begin
-            if \(content.isMissing) then
-            \(content.change)
-            end if;
-            insert into process_hub_schema values (\(-revision - 1));
-            exception when insufficient_privilege or lock_not_available then return;
-            end;
-            end if;
-            """
-        }
-        return """
-            do $revise$ begin
-            perform pg_advisory_xact_lock(hashtextextended('process_hub_schema', 0));
-            \(enterSchema)
-            \(changes.joined(separator: "\n"))
-            end $revise$
-            """
-    }
-
-    /// Points the search path at the schema that has the hub's tables, until the transaction ends.
-    static let enterSchema = """
-        perform set_config('search_path', relnamespace::regnamespace::text, true)
-        from pg_class where oid = to_regclass('process_hub_schema');
-        """
-
     /// Deletes records up to the given versions. It skips locked rows, so it cannot deadlock: whoever has locked one is
     /// replacing or deleting it.
     static let delete = """
@@ -130,7 +52,7 @@ enum Schema {
                 limit 1 for update skip locked) found))
         """
 
-    private static let tables = """
+    static let tables = """
         create table process_hub_records (
             cluster bytea, hub bytea, part bytea, child bytea, version bytea not null, value bytea not null,
             removed timestamptz, primary key (cluster, hub, part, child)) with (fillfactor = 70);
@@ -143,6 +65,9 @@ enum Schema {
             cluster bytea, hub bytea, child bytea, epoch bytea not null, lease bytea not null,
             primary key (cluster, hub, child));
         create table process_hub_floors (cluster bytea, hub bytea, epoch bytea not null, primary key (cluster, hub));
+        \(revocation)
+        create trigger process_hub_revoke before delete on process_hub_leases
+        for each row when (old.expires > clock_timestamp()) execute function process_hub_revoke();
         """
 
     /// `process_hub_begin` checks and adjusts a transaction's settings, and `process_hub_lock` is a hub's advisory lock
@@ -169,7 +94,7 @@ enum Schema {
     private static let reads = """
         create or replace function process_hub_read(_cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[])
         returns table (_hub bytea, _part bytea, _child bytea, _version bytea, _value bytea) language plpgsql
-        set lock_timeout = '10s' set enable_seqscan = off as $$ begin
+        set lock_timeout = '10s' \(keptPlans) as $$ begin
             return query select wanted.*, stored.*
             from unnest(_hubs, _parts, _children) wanted (hub, part, child), lateral (
                 select version, value from process_hub_records
@@ -188,33 +113,6 @@ enum Schema {
             ) counted where earlier < _bytes order by child;
         end $$;
         """
-
-    /// The basic write function, which returns the refused keys. Rows are locked in key order, so writers cannot
-    /// deadlock. A write with tombstones deletes up to two expired ones for each record. A session caches its plans, so
-    /// they must suit tables that have grown.
-    private static func write(after locks: String, removed: String = "excluded.removed") -> String {
-        """
-        create or replace function process_hub_write(
-            _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[])
-        returns table (refused_hub bytea, refused_part bytea, refused_child bytea) language plpgsql
-        set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
-            perform process_hub_begin();
-            \(locks)
-            return query with written as (
-                insert into process_hub_records as stored
-                select _cluster, given.*, case when given.value = '' then now() end
-                from unnest(_hubs, _parts, _children, _versions, _values) given (hub, part, child, version, value)
-                \(unlessGranted)
-                order by given.hub, given.part, given.child
-                on conflict (cluster, hub, part, child) do update
-                set version = excluded.version, value = excluded.value, removed = \(removed)
-                where excluded.version >= stored.version
-                returning hub, part, child)
-            select * from unnest(_hubs, _parts, _children) except select * from written;
-            \(oldTombstones)
-        end $$;
-        """
-    }
 
     /// Filters out the states whose process the authority has granted to a higher epoch.
     static let unlessGranted = """
@@ -239,28 +137,13 @@ enum Schema {
         case when excluded.removed < stored.removed + interval '12 hours' then stored.removed else excluded.removed end
         """
 
-    /// Forces cached plans. Otherwise the server replans most statements for a few keys, which costs as much as running
-    /// them.
-    private static let keptPlans = ["read", "claim", "release"]
-        .map { "alter function process_hub_\($0) set plan_cache_mode = force_generic_plan;" }.joined(separator: "\n")
+    /// Forces cached plans, which must suit tables that have grown. Otherwise the server replans most statements for a
+    /// few keys, which costs as much as running them.
+    static let keptPlans = "set enable_seqscan = off set plan_cache_mode = force_generic_plan"
 
-    /// Writes and reads in one transaction. A save reads its fence this way, and a wake writes its fence and reads the
-    /// state. The rows stay locked until the commit, or else a successor could fence and read between a save's check of
-    /// the fence and its commit. That holds against writers of any release. Rows that are being written are skipped,
-    /// because the two transactions would deadlock.
-    private static let writeAndRead = """
-        create or replace function process_hub_write_and_read(
-            _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[],
-            _read_hubs bytea[], _read_parts bytea[], _read_children bytea[], _bytes bigint)
-        returns table (_hub bytea, _part bytea, _child bytea, _version bytea, _value bytea, _refused bytea)
-        language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
-            return query select *, ''::bytea, ''::bytea, 'y'::bytea
-            from process_hub_write(_cluster, _hubs, _parts, _children, _versions, _values);
-            \(lockedRead)
-        end $$;
-        """
-
-    /// Returns the records that a write was asked to read, and share-locks them. Large or locked ones are left out.
+    /// Returns the records that a write was asked to read: a save reads its fence, and a wake its state. The rows stay
+    /// locked until the commit, or else a successor could fence and read between a save's check of the fence and its
+    /// commit. Large rows are left out. So are those that are being written, because the two would deadlock.
     static let lockedRead = """
         return query select wanted.*, stored.*, ''::bytea
         from unnest(_read_hubs, _read_parts, _read_children) wanted (hub, part, child), lateral (
@@ -272,7 +155,7 @@ enum Schema {
 
     /// Compresses values with lz4 if the server has it (PostgreSQL 14 and later), which is several times quicker than
     /// the default. A method that an operator has chosen stays.
-    private static let compression = """
+    static let compression = """
         if exists (select from pg_settings where name = 'default_toast_compression' and 'lz4' = any (enumvals)) then
             if exists (
                 select from pg_attribute
@@ -309,16 +192,19 @@ enum Schema {
         end;
         """
 
-    /// The functions that create and renew a lease. A node serves until its lease expires, so a trigger turns the
-    /// `delete` of a running lease into a revocation: the row stays, but cannot be renewed.
-    private static let leases = """
+    /// A node serves until its lease expires, so a trigger turns the `delete` of a running lease into a revocation: the
+    /// row stays, but cannot be renewed.
+    static let revocation = """
         create or replace function process_hub_revoke()
         returns trigger language plpgsql set search_path from current as $$ begin
+            \(ownSchema)
             update process_hub_leases set revoked = true where (cluster, hub, lease) = (old.cluster, old.hub, old.lease);
             return null;
         end $$;
-        create trigger process_hub_revoke before delete on process_hub_leases
-        for each row when (old.expires > clock_timestamp()) execute function process_hub_revoke();
+        """
+
+    /// The functions that create and renew a lease.
+    private static let leases = """
         create or replace function process_hub_lease(
             _cluster bytea, _hub bytea, _lease bytea, _node bytea, _milliseconds bigint)
         returns setof bytea language plpgsql as $$ begin
@@ -343,11 +229,10 @@ enum Schema {
 
     /// The function that grants children to a lease. It deletes expired leases first, and a lease has ended only once
     /// its row is gone. The `delete` waits for a renewal in flight, which a comparison of times would miss.
-    private static func claim(after shortcut: String = "") -> String {
-        """
+    private static let claim = """
         create or replace function process_hub_claim(
             _cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[], _predecessors bytea[])
-        returns table (verdict bytea, detail bytea) language plpgsql set enable_seqscan = off as $$
+        returns table (verdict bytea, detail bytea) language plpgsql \(keptPlans) as $$
         declare
             _floor bytea; _claim record; _last record; _expires timestamptz;
         begin
@@ -358,7 +243,8 @@ enum Schema {
                 raise exception 'the lease has ended';
             end if;
             select epoch into _floor from process_hub_floors where (cluster, hub) = (_cluster, _hub);
-            \(shortcut)for _claim in select * from unnest(_children, _epochs, _predecessors) given (child, epoch, predecessor) loop
+            \(firstGrants)
+            for _claim in select * from unnest(_children, _epochs, _predecessors) given (child, epoch, predecessor) loop
                 select epoch, lease into _last from process_hub_owners
                 where (cluster, hub, child) = (_cluster, _hub, _claim.child);
                 _expires := null;
@@ -385,7 +271,6 @@ enum Schema {
             end loop;
         end $$;
         """
-    }
 
     /// The fast path of a claim: grants all children without an owner, such as waking entities, in one statement. If
     /// others remain, the loop finds these already granted.
@@ -400,42 +285,24 @@ enum Schema {
                 return;
             end if;
         end;
-
         """
 
     /// The function that releases children. The hub's *floor* is the highest released epoch. Later claims must exceed
-    /// it, which takes the place of the deleted rows.
-    private static func release(by deletion: String) -> String {
-        """
+    /// it, which takes the place of the deleted rows. Those change only under the hub's lock, so their `ctid`s stay valid.
+    private static let release = """
         create or replace function process_hub_release(
             _cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[])
-        returns setof bytea language plpgsql set enable_seqscan = off as $$
-        declare
-            _claim record;
-        begin
+        returns setof bytea language plpgsql \(keptPlans) as $$ begin
             perform process_hub_begin();
             perform pg_advisory_xact_lock(process_hub_lock(_cluster, _hub));
-            \(deletion)
+            delete from process_hub_owners where ctid = any (array (
+                select found.ctid from unnest(_children, _epochs) given (child, epoch), lateral (
+                    select ctid from process_hub_owners
+                    where (cluster, hub, child) = (_cluster, _hub, given.child) and lease = _lease and epoch <= given.epoch
+                    limit 1) found));
             insert into process_hub_floors as stored
             select _cluster, _hub, epoch from unnest(_epochs) epoch order by epoch desc limit 1
             on conflict (cluster, hub) do update set epoch = excluded.epoch where excluded.epoch > stored.epoch;
         end $$;
-        """
-    }
-
-    private static let releaseOfEach = """
-        for _claim in select * from unnest(_children, _epochs) given (child, epoch) loop
-            delete from process_hub_owners
-            where (cluster, hub, child) = (_cluster, _hub, _claim.child) and lease = _lease and epoch <= _claim.epoch;
-        end loop;
-        """
-
-    /// Deletes all released rows in one statement. They change only under the hub's lock, so their `ctid`s stay valid.
-    private static let releaseOfAll = """
-        delete from process_hub_owners where ctid = any (array (
-            select found.ctid from unnest(_children, _epochs) given (child, epoch), lateral (
-                select ctid from process_hub_owners
-                where (cluster, hub, child) = (_cluster, _hub, given.child) and lease = _lease and epoch <= given.epoch
-                limit 1) found));
         """
 }

@@ -162,6 +162,8 @@ protocol Home: AnyObject, Sendable {
     var addressesForStore: [PeerAddress] { get }
     /// Passes on the addresses that other nodes have published in the store.
     func foundInStore(_ addresses: [PeerAddress])
+    /// Ends the node, whose `run()` then throws this reason.
+    func leave(forSetupFault why: String)
     /// `nil` if the node has no such hub.
     func environment(of hub: HubID) -> HubEnvironment?
     func systemStates(of hub: HubID) -> (any SystemStateDelegate)?

@@ -125,9 +125,7 @@ extension HubStorage {
     func recallDurability() async throws -> StoredDurability {
         var stored = StoredDurability()
         stored.hasSleepers = hasSleepers
-        if let store = store as? any WritingInOrder {
-            stored.heedsFences = try await reader.inTime { try await store.heedsFences() }
-        }
+        stored.heedsFences = store is any WritingInOrder
         if !isShared, let record = try await reader.read([key(.hub(StoredForm.roster))]).first {
             // New writes must get higher versions, even if the clock was set back.
             if let epoch = Epoch(bytes: record.version) { _ = calls.observe(epoch) }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubStores
 internal import Logging
 internal import Synchronization
 
@@ -95,6 +96,9 @@ final class StoreRecall: Sendable {
                 let stored = try await storage.recallDurability()
                 durability.post(.recalled(stored))
                 return deliver(.recalled(records, members: members, hasStates: stored.hasStates))
+            } catch let refusal as SetupRefusal {
+                storage.calls.home?.leave(forSetupFault: refusal.description)
+                return
             } catch {
                 let fault = "\(error)".capped(bytes: Limits.shownBytes)
                 state.withLock { $0.fault = fault }

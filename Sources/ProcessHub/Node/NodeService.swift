@@ -22,7 +22,8 @@ extension Node {
     /// exceeds its own or the node's limit is logged and abandoned; it may still be running when this returns.
     ///
     /// - Throws: ``HubError`` if a setting is invalid, a certificate is unreadable, the address cannot be bound, or the
-    ///   node has run before. Nothing has started in these cases. Throws ``HubError/Code/nameTaken`` (outcome
+    ///   node has run before. Nothing has started in these cases. It also throws if PostgreSQL's tables need a change
+    ///   that the node's role may not make. Throws ``HubError/Code/nameTaken`` (outcome
     ///   `executed`) after leaving if another node with this name joined first; the later node closes its connections
     ///   before it stops its processes. A node that has run for 30 seconds only logs a refused connection, and stays
     ///   until the members decide which of the two must leave.
@@ -137,6 +138,10 @@ extension Node {
             group.cancelAll()
         }
         return components.mayJoin
+    }
+
+    func leave(forSetupFault why: String) {
+        lifecycle.leave(because: HubError(.invalidConfiguration, why, outcome: .notExecuted))
     }
 
     /// Cleans up, without throwing, after the node was asked to leave before it could join.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubStores
 internal import Logging
 internal import Synchronization
 
@@ -149,6 +150,9 @@ extension AuthorityClient {
             try await authority.lease(for: hub, in: cluster, to: name)
         }
         if case .success(let lease)? = answer { return lease }
+        if case .failure(let refusal as SetupRefusal)? = answer {
+            calls.home?.leave(forSetupFault: refusal.description)
+        }
         log(answer)
         _ = await isOver.wait(atMost: Limits.leaseRetry)
         return nil

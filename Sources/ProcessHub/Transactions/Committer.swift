@@ -23,7 +23,6 @@ final class Committer: Sendable {
     private let storage: HubStorage
     private let durability: Durability
     private let state: Mutex<State>
-    private let isReady = Atomic(false)
 
     init?(_ durability: Durability) {
         guard let storage = durability.storage, let store = storage.store as? any Committing else { return nil }
@@ -40,17 +39,8 @@ final class Committer: Sendable {
     var isCommitting: Bool { state.withLock { !$0.waiters.isEmpty } }
 
     /// Throws a ``HubError`` with the reason, unless the store can commit transactions.
-    func checkStore(by end: Instant) async throws(HubError) {
+    func checkStore() throws(HubError) {
         guard store.isShared || durability.driver.inspect({ $0.hasOneStore }) else { throw Self.unfitStore }
-        if isReady.load(ordering: .relaxed) { return }
-        let answer = await deadlines.within(Clock.elapsed().duration(to: end)) { [store] in
-            try await store.obstacleToCommits()
-        }
-        guard case .success(let obstacle)? = answer else {
-            throw HubError(.deadlineExceeded, "a transaction: the store does not answer", outcome: .notExecuted)
-        }
-        if let obstacle { throw HubError(inTransaction: obstacle) }
-        isReady.store(true, ordering: .relaxed)
     }
 
     /// Encodes an entity's new state as a row. If that begins a large segment of its history, the start of the segment

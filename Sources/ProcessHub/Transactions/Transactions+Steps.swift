@@ -62,7 +62,7 @@ extension Transactions: TransactionHost {
         var reply = StoredReply.empty
         do {
             try await calls.server.supervise(nil, of: instance) {
-                try await committer.checkStore(by: participant.readyBy)
+                try committer.checkStore()
                 let state = try await runMethods(of: &participant, in: call, reply: &reply)
                 if step.isForLead, home?.mayMixReleases(hub) == true {
                     // The caller cannot move the included entities, which it does not know. If a move fails, so does

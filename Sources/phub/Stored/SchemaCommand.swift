@@ -12,15 +12,8 @@ struct SchemaCommand: ParsableCommand {
             phub schema | psql -v ON_ERROR_STOP=1 ADDRESS. It does only what is missing, in one transaction.
             """)
 
-    @Option(help: "The last revision to apply.") var revision = SchemaScript.revisions.upperBound
     @Flag(help: "For a subscriber of logical replication: revises its tables, and writes no row.")
     var subscriber = false
 
-    func validate() throws {
-        guard SchemaScript.revisions.contains(revision) else {
-            throw ValidationError("--revision must be from 1 to \(SchemaScript.revisions.upperBound)")
-        }
-    }
-
-    func run() { print(SchemaScript.text(upTo: revision, isForSubscriber: subscriber)) }
+    func run() { print(SchemaScript.text(isForSubscriber: subscriber)) }
 }

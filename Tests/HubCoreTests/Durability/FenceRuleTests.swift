@@ -71,7 +71,7 @@ final class FenceRuleTests {
         if changes { tell(.changed(1, turns)) }
     }
 
-    @Test("it wakes, answers and sleeps without a save, unless the tables are not revised", arguments: [true, false])
+    @Test("it wakes, answers and sleeps without a save, if the store heeds fences", arguments: [true, false])
     func unchanged(heedsFences: Bool) throws {
         try wake(heedsFences: heedsFences)
         call(1, changes: false)

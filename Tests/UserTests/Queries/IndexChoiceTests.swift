@@ -152,8 +152,6 @@
                 try await deploy(PlainDeal.self, to: cluster, on: server)
                 try await cluster.hub[PlainDeal.self, "b"].put(Deal(shop: "north", isPaid: true, price: 9))
                 try await expect(["b1", "b2", "b"], paidIn: "north", cluster.hub.query(PlainDeal.self))
-                // As before revision 4 of the tables.
-                try await server.execute("drop function process_hub_sizes")
                 try await deploy(IndexedDeal.self, to: cluster, on: server)
                 try await expect(["b1", "b2", "b"], paidIn: "north", cluster.hub.query(IndexedDeal.self))
 
