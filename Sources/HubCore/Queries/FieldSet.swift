@@ -35,11 +35,9 @@ package struct FieldSet: Sendable {
     package let shapes: [FieldShape]
     /// The tag that every indexed entity of the kind has.
     package let kindTag: [UInt8]
-    /// The tag whose entries list all entities of the kind. `kindTag` cannot serve for that, because a node of release
-    /// 1.2 may add it to an entity that queries leave out.
+    /// The tag whose entries list all entities of the kind. `kindTag` cannot serve for that, because release 1.2 has
+    /// stored it for entities that queries leave out.
     let listTag: [UInt8]
-    /// Whether these are the tags of release 1.2, which wrote no flags.
-    package let hasLegacyTags: Bool
     /// The fields, and then their flags.
     let members: [Member]
     /// The compound indexes that the kind declares.
@@ -48,17 +46,15 @@ package struct FieldSet: Sendable {
     package let tags: [[UInt8]]
     package let layout: [UInt8]
     /// The row without entries, for an entity that queries leave out: it has never changed, or has asked to stop.
-    package let leftOut: FieldRow
+    package var leftOut: FieldRow { FieldRow(layout: layout) }
 
-    /// - Parameters:
-    ///   - stateVersion: `nil` for the tags of release 1.2.
-    ///   - indexes: the compound ones.
+    /// - Parameter indexes: the compound ones.
     /// - Throws: ``HubError`` that says what is wrong with a declaration.
     package init(
-        _ shapes: [FieldShape], of kind: ProcessKind, stateVersion: Int?, changeVersion: Int = 1,
+        _ shapes: [FieldShape], of kind: ProcessKind, stateVersion: Int, changeVersion: Int = 1,
         indexes: [IndexShape] = []
     ) throws(HubError) {
-        let version = stateVersion.map { changeVersion == 1 ? "\($0)" : "\($0).\(changeVersion)" }
+        let version = changeVersion == 1 ? "\(stateVersion)" : "\(stateVersion).\(changeVersion)"
         func check(_ isValid: Bool, _ rule: @autoclosure () -> String) throws(HubError) {
             if !isValid { throw HubError(.invalidConfiguration, "\(kind): \(rule())", outcome: .notExecuted) }
         }
@@ -97,17 +93,11 @@ package struct FieldSet: Sendable {
         self.kind = kind
         self.shapes = shapes
         self.members = members + shapes.map { Member(tag: Self.tag(kind, [$0], "mark"), jsonKey: []) }
-        hasLegacyTags = version == nil
         kindTag = Self.tag(kind, [])
-        listTag = hasLegacyTags ? kindTag : Self.tag(kind, [], "list")
-        let ofKind = hasLegacyTags ? [kindTag] : [kindTag, listTag]
+        listTag = Self.tag(kind, [], "list")
         let ofFields = members.flatMap { [$0.tag] + ($0.twin.map { [$0.tag] } ?? []) }
-        tags = ofKind + ofFields + compounds.map(\.tag)
+        tags = [kindTag, listTag] + ofFields + compounds.map(\.tag)
         layout = tags.flatMap(\.self)
-        // The layout also has the tags of 1.2. Otherwise a node of that release would see the row as not indexed yet,
-        // and give it entries.
-        let former = stateVersion == nil ? [] : try FieldSet(shapes, of: kind, stateVersion: nil).tags.dropFirst()
-        leftOut = FieldRow(layout: (tags + former).prefix(2 * Limits.fields.count + 2).flatMap(\.self))
     }
 
     /// Computes the tag of an index over these fields: a space and 11 ASCII characters of a hash.
@@ -136,7 +126,7 @@ package struct FieldSet: Sendable {
         row.entries.reserveCapacity(40 * tags.count)
         row.json.reserveCapacity(32 * tags.count)
         row.entries += kindTag
-        if !hasLegacyTags { row.entries += listTag }
+        row.entries += listTag
         for (field, value) in values.enumerated() {
             let member = members[field]
             let start = row.entries.count

@@ -34,13 +34,6 @@ package struct FieldShape: Sendable {
         return elements.allSatisfy { hashesAsRaw($0) != false }
     }
 
-    /// Returns whether an index can decide equality for this encoded value, which must be complete and valid for the
-    /// type.
-    package func indexes(stored bytes: [UInt8]) -> Bool {
-        FieldValue.truncatedTextPrefix(at: bytes) == nil
-            && FieldValue(bytes: bytes, of: scalar).map { has($0) && indexes($0) } == true
-    }
-
     /// Whether only the type's own operator can decide a condition.
     func needsOperator(for condition: QueryTerms.Condition) -> Bool {
         if condition.comparison.isOrder { return operators.order != nil }

@@ -109,13 +109,12 @@ extension QueryMachine {
     /// condition.
     ///
     /// - Parameters:
-    ///   - indexed: has the tags to search.
     ///   - stored: all values in the index, for those ``fieldsToList`` that have few, and for flags.
     ///   - unfilled: the tags of compound indexes that are not to be used.
     ///   - hasLongGroups: whether the grouped field has texts that the index has cut.
-    package func plans(
-        in indexed: FieldSet, stored: [Int: [[UInt8]]], without unfilled: [[UInt8]], hasLongGroups: Bool = false
-    ) -> [IndexPlan] {
+    package func plans(stored: [Int: [[UInt8]]], without unfilled: [[UInt8]], hasLongGroups: Bool = false)
+        -> [IndexPlan]
+    {
         let choices = choices(among: stored)
         // 1. Find what the index cannot decide.
         var plan = IndexPlan()
@@ -124,7 +123,7 @@ extension QueryMachine {
             if needsOperator || condition.isLong { plan.undecided.append(condition.field) }
         }
         let flagged = fieldsEquatedAsRaw.filter {
-            !indexed.hasLegacyTags && choices[0][$0] == nil && stored[fields.flag(of: $0)]?.isEmpty != true
+            choices[0][$0] == nil && stored[fields.flag(of: $0)]?.isEmpty != true
         }
         plan.undecided += flagged
         if hasLongGroups, let grouped = terms.grouped { plan.undecided.append(grouped) }
@@ -147,7 +146,7 @@ extension QueryMachine {
         let most = Limits.queryAlternatives.searches / choices.count
         // The conditions of all choices differ only in their values, so one path suits them all.
         let typical = conditions(with: choices[0])
-        var paths = indexed.paths(for: typical, sort: sort).filter {
+        var paths = fields.paths(for: typical, sort: sort).filter {
             !unfilled.contains($0.index.tag) && $0.split(typical, atMost: most) != nil
         }
         // An aggregate reads its whole range, so an order alone does not make a path worth counting.
@@ -157,7 +156,7 @@ extension QueryMachine {
         // A path that covers a flagged field may be the worst for the search for that flag.
         if flagged.isEmpty { paths = paths.promising(isInOrder: isInOrder) }
         // 3. Make a plan of each, with searches for each combination of values.
-        let blank = IndexSearch(fields: indexed, isDescending: terms.isDescending, limit: limit, aggregate: aggregate)
+        let blank = IndexSearch(fields: fields, isDescending: terms.isDescending, limit: limit, aggregate: aggregate)
         return paths.sorted { rank($0) < rank($1) }.map { path in
             var plan = plan
             if path.index.fields.count > 1 { plan.compound = path.index.tag }
@@ -254,31 +253,5 @@ extension IndexSearch {
                 search.follow(own ?? path, conditions, ignoring: ignored, sort: sort, after: start)
                 return search
             }
-    }
-}
-
-// MARK: - The entries of release 1.2
-
-extension QueryMachine {
-    /// Release 1.2 did not normalize texts (NFC), and entered numbers that are not finite as `none`. Its entries still
-    /// give the right result if none begins with one of these prefixes.
-    ///
-    /// - Returns: `nil` if there is no such test for this query.
-    package func misleadingPrefixes(in former: FieldSet) -> [[UInt8]]? {
-        if let sort = terms.sort, fields.shapes[sort].scalar == .text, customOrderField == nil { return nil }
-        let used = terms.conditions.map(\.field) + [terms.sort].compactMap(\.self)
-        var prefixes = used.filter { [.number, .date].contains(fields.shapes[$0].scalar) }
-            .map { former.prefix(of: $0) + FieldValue.none.bytes }
-        for condition in terms.conditions.flatMap(\.parts) {
-            let shape = fields.shapes[condition.field]
-            guard shape.scalar == .text, !shape.needsOperator(for: condition) else { continue }
-            let bytes = condition.value.bytes
-            if condition.comparison.isOrder || bytes.contains(UInt8(ascii: "~")) { return nil }
-            // Only these three in ASCII have another form, such as the Kelvin sign.
-            for place in bytes.indices where "K;`".utf8.contains(bytes[place]) {
-                prefixes.append(former.prefix(of: condition.field) + Array(bytes[..<place]) + [UInt8(ascii: "~")])
-            }
-        }
-        return prefixes
     }
 }

@@ -72,11 +72,6 @@ public struct FieldIndex: Sendable {
 final class FieldTable<State>: Sendable {
     let declared: [Field<State>]
     let set: FieldSet
-    /// The same fields, with the tags (hashes that identify their indexes) that ProcessHub 1.2 used.
-    let formerSet: FieldSet
-    /// Whether the kind has a version above 1. The values under the former tags may then be outdated, since those tags
-    /// carry no version.
-    let isMigrated: Bool
     private let givenAdvice = Mutex<Set<String>>([])
     /// For each piece of advice about a wasteful query, how many queries may have needed it.
     private let suspects = Mutex<[String: Int]>([:])
@@ -94,8 +89,6 @@ final class FieldTable<State>: Sendable {
         set = try FieldSet(
             fields.compactMap(\.shape), of: kind, stateVersion: stateVersion, changeVersion: changeVersion,
             indexes: indexes.map(\.shape))
-        formerSet = try FieldSet(set.shapes, of: kind, stateVersion: nil)
-        isMigrated = stateVersion != 1 || changeVersion != 1
     }
 
     func number(of path: PartialKeyPath<State>) throws(HubError) -> Int {

@@ -251,13 +251,10 @@ extension QueryRun {
     /// - Returns: `false` if no index can answer, so that the store must be scanned.
     private mutating func search() async throws -> Bool {
         guard !machine.fields.shapes.isEmpty, let index = runtime.fieldIndex else { return false }
-        guard var found = try await ask(index, in: machine.fields) else { return false }
+        var found = try await ask(index)
         // Wake the backfill, which closes the gaps.
         if !found.answer.gaps.isEmpty { runtime.state.withLock { $0.gapsEncountered }.open() }
-        if found.answer.gaps.count > Limits.scannedEntities, let former = try await formerFields(in: index) {
-            found = try await ask(index, in: former) ?? found
-        }
-        if try await skipUnreadable(found.answer.gaps) { found = try await ask(index, in: machine.fields) ?? found }
+        if try await skipUnreadable(found.answer.gaps) { found = try await ask(index) }
         var widenings = 0
         while found.answer.gaps.count <= Limits.scannedEntities {
             let matches = found.answer.matches
@@ -266,8 +263,7 @@ extension QueryRun {
             if found.plan.needsAll, isLarge { throw tooLarge(found.plan) }
             var attempt = self
             guard try hasAllStates(found), try await attempt.take(found) else {
-                guard let later = try await ask(index, in: found.plan.searches[0].fields, widenings) else { break }
-                found = later
+                found = try await ask(index, widenings)
                 continue
             }
             if found.answer.ends.values.allSatisfy(attempt.machine.isSettled) {
@@ -277,8 +273,7 @@ extension QueryRun {
             }
             if isLarge { throw tooLarge(found.plan) }
             widenings += 1
-            guard let wider = try await ask(index, in: found.plan.searches[0].fields, widenings) else { break }
-            found = wider
+            found = try await ask(index, widenings)
         }
         if machine.terms.isPlain { return false }
         let left = max(runtime.state.withLock { $0.gaps[kind] } ?? 0, found.answer.gaps.count)
@@ -312,19 +307,17 @@ extension QueryRun {
         return true
     }
 
-    /// Plans and runs one search of the index, with its limits widened this many times. Returns `nil` if the index
-    /// cannot answer.
-    private func ask(_ index: any FieldIndexing, in fields: FieldSet, _ widenings: Int = 0) async throws -> Found? {
-        var stored = try await values(of: machine.fieldsToList, in: fields, index)
-        // Assume that no entity has a flag; the search shows if one has. The index of release 1.2 (`hasLegacyTags`) has
-        // no flags, so there each stored value is checked afterwards.
-        for field in machine.fieldsEquatedAsRaw where !fields.hasLegacyTags { stored[fields.flag(of: field)] = [] }
-        let unflagged = fields.hasLegacyTags ? machine.fieldsEquatedAsRaw : []
+    /// Plans and runs one search of the index, with its limits widened this many times.
+    private func ask(_ index: any FieldIndexing, _ widenings: Int = 0) async throws -> Found {
+        let fields = machine.fields
+        var stored = try await values(of: machine.fieldsToList, index)
+        // Assume that no entity has a flag; the search shows if one has.
+        for field in machine.fieldsEquatedAsRaw { stored[fields.flag(of: field)] = [] }
         var attempts = 0
         var unfilled: [[UInt8]] = []
         var hasLongGroups = false
         while true {
-            let plain = machine.plans(in: fields, stored: stored, without: unfilled, hasLongGroups: hasLongGroups)
+            let plain = machine.plans(stored: stored, without: unfilled, hasLongGroups: hasLongGroups)
             let plans = plain.map { plan in
                 var plan = plan
                 if selection != nil, !readsOneInstant || plan.undecided.isEmpty, !plan.searches.isEmpty {
@@ -344,8 +337,7 @@ extension QueryRun {
                 }
                 return plan
             }
-            let prefixes = Set(unflagged).union(stored.keys).map(fields.prefix)
-            guard let (attempt, answer) = try await runBest(of: plans, listing: prefixes, index) else { return nil }
+            let (attempt, answer) = try await runBest(of: plans, listing: stored.keys.map(fields.prefix), index)
             let plan = attempt.plan
             if let tag = plan.compound, try await !canReadAll(for: answer.gaps) {
                 runtime.state.withLock { $0.gapsEncountered }.open()
@@ -356,13 +348,7 @@ extension QueryRun {
                 hasLongGroups = true
                 continue
             }
-            if unfilled.isEmpty, !fields.hasLegacyTags { await advise(on: attempt, answer, index) }
-            for field in unflagged {
-                let all = answer.values[fields.prefix(of: field)] ?? []
-                guard all.count <= Limits.scannedEntities, all.allSatisfy(fields.shapes[field].indexes(stored:)) else {
-                    return nil
-                }
-            }
+            if unfilled.isEmpty { await advise(on: attempt, answer, index) }
             // The plan searched only the values that were known beforehand. If the index has others now, entities were
             // missed, so plan again.
             var later: [Int: [[UInt8]]] = [:]
@@ -389,7 +375,7 @@ extension QueryRun {
 
     /// Runs the cheapest plan, which ``PlanChoice`` finds by counting index entries in rounds.
     private func runBest(of plans: [IndexPlan], listing prefixes: [[UInt8]], _ index: any FieldIndexing) async throws
-        -> (PlanChoice.Attempt, IndexAnswer)?
+        -> (PlanChoice.Attempt, IndexAnswer)
     {
         var choice = PlanChoice(among: plans)
         while true {
@@ -397,8 +383,7 @@ extension QueryRun {
             let sizes = try await index.sizes(
                 of: choice.ranges, upTo: choice.budget, isDescending: machine.terms.isDescending, in: runtime.id)
             for attempt in choice.attempts(given: sizes) {
-                guard var answer = try await index.search(attempt.plan.searches, listing: prefixes, in: runtime.id)
-                else { return nil }
+                var answer = try await index.search(attempt.plan.searches, listing: prefixes, in: runtime.id)
                 if skipsGaps { answer.gaps = [] }
                 // With this many gaps the answer is unusable anyway, so trying other plans is pointless.
                 if attempt.hasSucceeded(full: answer.ends.keys) || answer.gaps.count > Limits.scannedEntities {
@@ -437,31 +422,15 @@ extension QueryRun {
     }
 
     /// The distinct values in the index, for each of the `listed` fields that has only a few.
-    private func values(of listed: [Int], in fields: FieldSet, _ index: any FieldIndexing) async throws
-        -> [Int: [[UInt8]]]
-    {
+    private func values(of listed: [Int], _ index: any FieldIndexing) async throws -> [Int: [[UInt8]]] {
         let most = Limits.querySplit.searches
         var stored: [Int: [[UInt8]]] = [:]
         for field in listed {
-            let values = try await index.values(after: fields.prefix(of: field), in: runtime.id, limit: most + 1)
+            let values = try await index.values(
+                after: machine.fields.prefix(of: field), in: runtime.id, limit: most + 1)
             if values.count <= most { stored[field] = values }
         }
         return stored
-    }
-
-    /// Returns the fields as release 1.2 has indexed them, if that gives the right result. During an upgrade, most
-    /// states have only those entries.
-    private func formerFields(in index: any FieldIndexing) async throws -> FieldSet? {
-        guard machine.terms.summed == nil, machine.terms.grouped == nil else { return nil }
-        let former = reader.table.formerSet
-        if machine.terms.conditions.isEmpty, machine.terms.sort == nil { return former }
-        guard !reader.table.isMigrated, let prefixes = machine.misleadingPrefixes(in: former) else {
-            return nil
-        }
-        for prefix in prefixes {
-            guard try await index.values(after: prefix, in: runtime.id, limit: 1).isEmpty else { return nil }
-        }
-        return former
     }
 
     /// Whether the search returned every state that must be read at one instant. If not, the next search asks for
@@ -581,10 +550,7 @@ extension QueryRun {
         guard size > Limits.scannedEntities, !machine.terms.isPlain else { return }
         let fix =
             runtime.fieldIndex == nil
-            ? "use the PostgreSQL store, which has an index"
-            : machine.fields.shapes.isEmpty
-                ? "declare a field, so that the kind is indexed"
-                : "start one node with the role that owns the tables, so that it adds the index"
+            ? "use the PostgreSQL store, which has an index" : "declare a field, so that the kind is indexed"
         throw failure(.tooLarge, "it would read more than \(Limits.scannedEntities) entities: \(fix)")
     }
 }

@@ -19,7 +19,7 @@ struct IndexPlanTests {
         var terms = QueryTerms()
         terms.conditions = order.map { QueryTerms.Condition($0, .equal, .text("v\($0)")) }
         terms.sort = 2
-        return try QueryMachine<Int>(terms, of: fields).plans(in: fields, stored: [:], without: [])
+        return try QueryMachine<Int>(terms, of: fields).plans(stored: [:], without: [])
     }
 
     @Test("an index that has all of a query is its only plan", arguments: [[0, 1], [1, 0]])
@@ -37,7 +37,7 @@ struct IndexPlanTests {
             var terms = QueryTerms()
             terms.conditions = [0, 1].map { QueryTerms.Condition($0, in: (0..<size).map { .text("v\($0)") }) }
             terms.sort = 2
-            return try QueryMachine<Int>(terms, of: fields).plans(in: fields, stored: [:], without: [])
+            return try QueryMachine<Int>(terms, of: fields).plans(stored: [:], without: [])
                 .map(\.searches.count)
         }
         #expect(try widths(3) == [9])
@@ -52,7 +52,7 @@ struct IndexPlanTests {
         terms.limit = nil
         terms.grouped = 1
         var machine = try QueryMachine<Int>(terms, of: fields)
-        let searches = machine.plans(in: fields, stored: [:], without: []).flatMap(\.searches)
+        let searches = machine.plans(stored: [:], without: []).flatMap(\.searches)
         #expect(searches.count == 1 && searches[0].cut != nil && searches[0].tests.isEmpty)
         for group in 0..<Limits.queryGroups { machine.read("Order:1", [.text("v"), .text("\(group)")], 0) }
         #expect(try machine.groups().count == Limits.queryGroups)
@@ -79,7 +79,7 @@ struct IndexPlanTests {
         var terms = QueryTerms()
         terms.conditions = [0, 1].map { QueryTerms.Condition($0, .equal, .text(String(repeating: "x", count: 300))) }
         terms.limit = nil
-        let plans = try QueryMachine<Int>(terms, of: fields([])).plans(in: fields([]), stored: [:], without: [])
+        let plans = try QueryMachine<Int>(terms, of: fields([])).plans(stored: [:], without: [])
         var choice = PlanChoice(among: plans)
         #expect(plans.count == 2 && plans[0].needsAll && choice.budget == Limits.indexBudget.least)
         while choice.budget < Limits.scannedEntities {
