@@ -58,3 +58,8 @@ public struct NodeTraits: Hashable, Sendable {
         self.labels = labels
     }
 }
+
+extension [Member] {
+    /// The incarnation of each member, by its name.
+    package var incarnations: [NodeName: Incarnation] { reduce(into: [:]) { $0[$1.name] = $1.incarnation } }
+}

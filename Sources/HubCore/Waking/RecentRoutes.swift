@@ -15,7 +15,7 @@ struct RecentRoutes: Sendable {
     /// Two generations. When `young` is full it replaces `old`, which evicts the oldest routes.
     private var young: [ChildID: Entry] = [:]
     private var old: [ChildID: Entry] = [:]
-    private var members: Set<NodeName> = []
+    private var members: [NodeName: Incarnation] = [:]
     /// The nodes that left last. A route to one is ignored, because an answer that was in flight may still add it.
     private var gone: Set<NodeName> = []
 
@@ -40,12 +40,14 @@ struct RecentRoutes: Sendable {
 
     /// Takes the new member list, and drops the routes to nodes that have left.
     ///
-    /// - Returns: whether the members have changed. The first list does not count as a change.
-    mutating func see(_ names: Set<NodeName>) -> Bool {
-        let before = exchange(&members, with: names)
-        let left = before.subtracting(names)
+    /// - Returns: whether the members have changed. The first list does not count as a change. A new incarnation
+    ///   does, because a node hears of no wakes while the others take it for dead.
+    mutating func see(_ new: [NodeName: Incarnation]) -> Bool {
+        let before = exchange(&members, with: new)
+        let names = Set(new.keys)
+        let left = Set(before.keys).subtracting(names)
         gone.subtract(names)
-        if left.isEmpty { return !before.isEmpty && before != names }
+        if left.isEmpty { return !before.isEmpty && before != new }
         young = young.filter { names.contains($1.route.node) }
         old = [:]
         gone = left

@@ -21,7 +21,7 @@ package enum WakeEvent<Fault: Sendable>: Sendable {
     case located(UInt64, ChildID, Route)
     /// Like `started`, for a wake that its owner has refused because it is overloaded.
     case refused(UInt64, ChildID, Fault)
-    case membersChanged(Set<NodeName>)
+    case membersChanged([NodeName: Incarnation])
     /// A host has named a later activation than a call expected.
     case redirected(ChildID, Route)
     case timePassed
@@ -189,10 +189,10 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             let time = min(max(spec.idle ?? .zero, Limits.routeLifetime.lowerBound), Limits.routeLifetime.upperBound)
             routes[child] = isRegistered(child) ? nil : .init(route: route, learned: now, until: now.advanced(by: time))
             end(child, nil, at: now, &effects)
-        case .membersChanged(let names):
+        case .membersChanged(let members):
             // Failures under the old membership, such as a lack of quorum, may not recur under the new one.
             for case (let child, .failed) in wakes { wakes[child] = nil }
-            if routes.see(names) { effects.append(.routesLost) }
+            if routes.see(members) { effects.append(.routesLost) }
         case .lookedUp(let child, let copy): lookedUp(child, copy, at: now, &effects)
         case .redirected(let child, let route): routes.raise(child, to: route)
         case .lookupFailed(let child, let fault):

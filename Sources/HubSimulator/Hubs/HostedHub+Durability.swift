@@ -166,7 +166,7 @@ extension HostedHub {
         case .viewChanged(let view):
             tell(.viewChanged(view))
             changeLists { [now] in $0.see(view.members.map(\.name), at: now) }
-            wakeInbox.append(.membersChanged(Set(view.members.map(\.name))))
+            wakeInbox.append(.membersChanged(view.members.incarnations))
         case .linkUp(let peer, _):
             tell(.linkUp(peer))
             changeLists { $0.linked(peer) }

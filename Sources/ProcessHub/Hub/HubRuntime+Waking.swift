@@ -44,7 +44,7 @@ final class Wakes: Sendable {
             PlacementView.Candidate(name: $0.name, weight: $0.traits.weight)
         }
         shared.state.withLock { $0.owners = HashRange(candidates) }
-        driver.post(.membersChanged(Set(members.map(\.name))))
+        driver.post(.membersChanged(members.incarnations))
     }
 
     /// Those of the children that a wake has found running on another node since this time.

@@ -89,7 +89,7 @@ struct WakeMachineTests {
         var waking = Waking()
         _ = (waking.handle(.speculative(spec("a"))), waking.handle(.started(1, "a", "no quorum")))
         #expect(waking.machine.failure(of: "a", hasSpec: true, calledAt: .zero) != nil)
-        _ = waking.handle(.membersChanged(["x", "y"]))
+        _ = waking.handle(Self.members("x", "y"))
         #expect(waking.machine.failure(of: "a", hasSpec: true, calledAt: .zero) == nil)
         #expect(waking.handle(.speculative(spec("a"))) == ["start 2: new, 0 asleep"])
     }
@@ -136,7 +136,7 @@ struct WakeMachineTests {
     func routes() throws {
         var waking = Waking()
         let (route, later) = (Route(node: "b", epoch: .none), Instant.zero.advanced(by: .milliseconds(500)))
-        _ = waking.handle(.membersChanged(["a", "b"]), .speculative(spec("x")))
+        _ = waking.handle(Self.members("a", "b"), .speculative(spec("x")))
         #expect(waking.handle(.located(1, "x", route), .speculative(spec("x"))) == ["x: ended"])
         #expect(try waking.tick() == ["x: ended"])
         #expect(waking.machine.route(of: "x", calledAt: later) == route)
@@ -144,7 +144,7 @@ struct WakeMachineTests {
         let renewed = Route(node: "b", epoch: Epoch(Stamp(time: 9, incarnation: Incarnation(rawValue: 1))))
         _ = waking.handle(.redirected("x", renewed), .redirected("x", route))
         #expect(waking.machine.route(of: "x", calledAt: later) == renewed)
-        #expect(waking.handle(.membersChanged(["a"])) == ["routes lost"])
+        #expect(waking.handle(Self.members("a")) == ["routes lost"])
         #expect(waking.machine.route(of: "x", calledAt: later) == nil)
     }
 
@@ -204,6 +204,17 @@ struct WakeMachineTests {
         }
         #expect(waking.handle(.started(2, "a", "late")) == [])
         #expect(waking.handle(.started(4, "a", nil)) == ["a: ended"])
+    }
+
+    private static func members(_ names: NodeName..., renewed: NodeName? = nil) -> WakeEvent<String> {
+        .membersChanged(names.reduce(into: [:]) { $0[$1] = Incarnation(rawValue: $1 == renewed ? 2 : 1) })
+    }
+
+    @Test("readers look again when a node was declared dead, although the members' names are the same")
+    func renewal() {
+        var waking = Waking()
+        #expect(waking.handle(Self.members("a", "b"), Self.members("a", "b")) == [])
+        #expect(waking.handle(Self.members("a", "b", renewed: "a")) == ["routes lost"])
     }
 
     @Test("instances that begin at about the same time fall asleep together, and never early")
