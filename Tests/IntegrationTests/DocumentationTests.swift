@@ -3,6 +3,7 @@
 import Distributed
 import Foundation
 import Handoff
+import HubCore
 import ProcessHub
 import TestSupport
 import Testing
@@ -433,6 +434,15 @@ struct DocumentationTests {
             let exists = headings.contains { $0.filter(\.isLetter) == anchor.filter(\.isLetter) }
             #expect(exists, "\(link.output.0)")
         }
+    }
+
+    @Test("the manual's table of errors has each code once, and no other")
+    func errorCodes() throws {
+        let page = try Repository.text(of: "\(catalog)/ErrorReference.md")
+        let table = try #require(page.components(separatedBy: "\n## ").first { $0.hasPrefix("Codes\n") })
+        let firstCells = table.matches(of: #/\n\| (`[^|]+)\|/#).map(\.output.1).joined()
+        let named = firstCells.matches(of: #/`(\w+)`/#).map { String($0.output.1) }
+        #expect(named.sorted() == HubError.Code.all.map(\.description).sorted())
     }
 
     private static func words(in path: String) throws -> Int {
