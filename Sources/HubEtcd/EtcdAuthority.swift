@@ -9,6 +9,15 @@ public import HubCore
 /// ```
 ///
 /// Each node holds one lease per hub. Each child has one small key, which is deleted when the child is stopped.
+/// Do not revoke the lease of a running node by hand. Its processes are free at once, but the node serves them until its
+/// watch or its next renewal reports the loss.
+///
+/// The authority and ``EtcdStore`` use etcd's JSON gateway, which has requirements of its own:
+///
+/// - If etcd answers 404, set `enable-grpc-gateway: true`.
+/// - If it answers 400, "CommonName of client … will be ignored", it has authentication on. Pass `user:`, and use a
+///   client certificate without a common name.
+/// - If it answers 503, "connection closed", under `--client-cert-auth`, its own certificate must allow `clientAuth`.
 public struct EtcdAuthority: Authority {
     private let leaseTime: Duration
     private let prefix: String

@@ -44,8 +44,8 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     /// or those states cannot be decoded. Reverting to an earlier state leaves it alone, and the dashboard hides it
     /// until asked.
     ///
-    /// This encrypts nothing. The stored state has the value, and so does the old state that is kept after an
-    /// operator's edit. Entries from before the declaration are shown without it, but keep it in the store until their
+    /// This encrypts nothing. The stored state has the value, and so does an old state that a restore has set
+    /// aside. Entries from before the declaration are shown without it, but keep it in the store until their
     /// time is over. A release that has the property without the declaration stores the value too, so declare a secret
     /// one release before you set it.
     ///
