@@ -3,7 +3,7 @@
 // The hook for timers that fail.
 
 extension HookKey where Payload == FailedTimer {
-    /// A timer's method has failed on this node. It will be called again.
+    /// A timer's method has failed on this node. An entity's will be called again.
     public static var timerFailed: Self { Self("timerFailed") }
 }
 
