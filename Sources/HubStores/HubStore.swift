@@ -5,8 +5,7 @@ public import HubCore
 /// Durable storage for the processes that a hub should run, and for the states of those that conform to `Handover`.
 ///
 /// ``DirectoryStore`` needs only a disk, and the products `HubPostgres`, `HubEtcd` and `HubSQLite` each provide a
-/// store. A custom store implements three functions, a fourth for backups and a fifth for timers, each with one SQL
-/// statement:
+/// store. A custom store implements five functions, each with one SQL statement:
 ///
 /// ```sql
 /// create table hub_records (
@@ -59,8 +58,8 @@ public protocol HubStore: Sendable {
 
     /// Like ``children(of:after:limit:)``, for ``StoredRecord/Part/state``. End a page early at a few megabytes.
     ///
-    /// Backups and the list of stored processes need this. So does a store that is not shared: its node copies the
-    /// states to other members. By default it throws.
+    /// Backups and the list of stored processes use this. So does the node of a store that is not shared, which copies
+    /// the states to other members.
     func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord]
 }
 
@@ -70,13 +69,9 @@ extension HubStore {
     /// By default, it returns this store for every cluster.
     public func store(for cluster: ClusterName) throws(HubError) -> any HubStore { self }
 
-    /// By default, it deletes nothing and returns `false`.
-    public func delete(_ records: [StoredRecord]) async throws -> Bool { false }
-
-    /// By default, it throws `HubError` with `invalidConfiguration`, so backups and lists of stored processes fail.
-    public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
-        throw HubError(
-            .invalidConfiguration, "the store \(Self.self) lacks states(of:after:limit:)", outcome: .notExecuted)
+    /// Deletes records, or writes these tombstones if the store cannot delete.
+    package func remove(_ tombstones: [StoredRecord]) async throws {
+        if try await !delete(tombstones) { _ = try await write(tombstones) }
     }
 }
 

@@ -8,10 +8,14 @@ public import HubCore
 public struct NodeMemory: HubStore {
     /// Keeps nothing.
     public func write(_ records: [StoredRecord]) -> Set<StoredRecord.Key> { [] }
+    /// Has nothing to delete.
+    public func delete(_ records: [StoredRecord]) -> Bool { true }
     /// Finds nothing.
     public func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] { [] }
     /// Lists nothing.
     public func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] { [] }
+    /// Lists nothing.
+    public func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] { [] }
 }
 
 extension HubStore where Self == NodeMemory {

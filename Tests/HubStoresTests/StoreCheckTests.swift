@@ -90,11 +90,21 @@ final class FlawedStore: HubStore {
         }
     }
 
+    func delete(_ old: [StoredRecord]) -> Bool { false }
+
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        list(.child, of: hub, after: last, limit: limit)
+    }
+
+    func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        list(.state, of: hub, after: last, limit: limit)
+    }
+
+    private func list(_ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         let isBackwards = flaw == .ordersBackwards
         let found = records.withLock { records in
             records.values.filter { record in
-                guard record.key.hub == hub, record.key.part == .child else { return false }
+                guard record.key.hub == hub, record.key.part == part else { return false }
                 return last.map { isBackwards ? record.key.child < $0 : record.key.child > $0 } ?? true
             }
         }

@@ -11,21 +11,21 @@ internal import Testing
 struct ReleaseCheckTests {
     /// Starts a node of this release and a peer, of which one dials the other.
     private func pair(dials: Bool, features: Features) async throws -> (node: TestNode, peer: TestNode) {
-        let node = try await TestNode.start("new") { $0.identity.features = [.required, .ledTransactions] }
+        let node = try await TestNode.start("new") { $0.identity.features = .required }
         let peer = try await TestNode.start("old") { $0.identity.features = features }
         if dials { node.switchboard.add(seed: peer.address) } else { peer.switchboard.add(seed: node.address) }
         return (node, peer)
     }
 
     @Test(
-        "a node of 1.0 to 1.3 is refused by name, and neither end opens the connection",
-        arguments: [true, false], [0, 0x30, 0x4F0, 0xCF0].map(Features.init(rawValue:)))
+        "a node of 1.0 to 1.4 is refused by name, and neither end opens the connection",
+        arguments: [true, false], [0, 0x30, 0x4F0, 0xCF0, 0x1CF0].map(Features.init(rawValue:)))
     func tooOld(dials: Bool, features: Features) async throws {
         let (node, peer) = try await pair(dials: dials, features: features)
         func refusal() -> TransportEvent? { node.recorder.now.events.first { $0.loss == .unsupportedRelease } }
         try await eventually("the peer is refused") { refusal() != nil }
         let event = try #require(refusal())
-        #expect(event.description.contains("node old") && event.description.contains("upgrade it to 1.4 first"))
+        #expect(event.description.contains("node old") && event.description.contains("upgrade it to 1.6 first"))
         try await eventually("the peer is told") {
             peer.recorder.now.events.contains { $0.description.contains("no common version of the protocol") }
         }
@@ -34,11 +34,9 @@ struct ReleaseCheckTests {
         for one in [node, peer] { await one.stop() }
     }
 
-    @Test(
-        "a node of 1.4 or 1.5 is admitted by its hello",
-        arguments: [true, false], [Features(rawValue: 0x1CF0), Features(rawValue: 0x3CF0)])
-    func hasFeatures(dials: Bool, features: Features) async throws {
-        let (node, peer) = try await pair(dials: dials, features: features)
+    @Test("a node of 1.6 is admitted by its hello", arguments: [true, false])
+    func hasFeatures(dials: Bool) async throws {
+        let (node, peer) = try await pair(dials: dials, features: Features(rawValue: 0x3CF0))
         _ = try await node.connection(to: "old")
         #expect(peer.recorder.now.frameCount == 0)
         for one in [node, peer] { await one.stop() }

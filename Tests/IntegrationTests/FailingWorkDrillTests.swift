@@ -42,6 +42,7 @@ struct FailingWorkDrillTests {
         func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
             store.children(of: hub, after: last, limit: limit)
         }
+        func delete(_ old: [StoredRecord]) -> Bool { false }
 
         func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
             try index.use()

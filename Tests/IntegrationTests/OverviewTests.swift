@@ -284,6 +284,10 @@ struct OverviewTests {
         func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
             store.children(of: hub, after: last, limit: limit)
         }
+        func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+            store.states(of: hub, after: last, limit: limit)
+        }
+        func delete(_ old: [StoredRecord]) -> Bool { false }
     }
 
     @Test("a store that fails is named with its error until it works again")

@@ -32,6 +32,7 @@ private final class BreakingStore: Sendable {
             if store.isBroken.load(ordering: .relaxed) { throw Broken() }
             return store.records.children(of: hub, after: last, limit: limit)
         }
+        func delete(_ old: [StoredRecord]) -> Bool { false }
 
         func states(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
             if store.isBroken.load(ordering: .relaxed) { throw Broken() }

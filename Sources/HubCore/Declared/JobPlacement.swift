@@ -12,21 +12,19 @@ package enum JobPlacement: Equatable, Sendable {
     /// The members that declare the job currently accept no processes.
     case waiting
 
-    /// - Parameter members: each with its jobs; `nil` for a node of release 1.4 that has jobs but cannot name them.
-    package init(of job: String, among members: [(member: Member, jobs: Set<String>?)]) {
+    package init(of job: String, among members: [(member: Member, jobs: Set<String>)]) {
         // Placement already avoids a member without jobs, which lacks their kind.
-        let hosts = members.filter { $0.member.traits.weight > 0 && $0.jobs?.isEmpty != true }
+        let hosts = members.filter { $0.member.traits.weight > 0 && !$0.jobs.isEmpty }
         let open = hosts.filter { $0.member.service == .inService }
-        let declaring = open.filter { $0.jobs?.contains(job) == true }
-        if !hosts.isEmpty, hosts.allSatisfy({ $0.jobs?.contains(job) == true }) {
+        let declaring = open.filter { $0.jobs.contains(job) }
+        if !hosts.isEmpty, hosts.allSatisfy({ $0.jobs.contains(job) }) {
             self = .anywhere
         } else if let first = declaring.map(\.member.name).min() {
             self = .pinned(first)
-        } else if members.contains(where: { $0.jobs?.contains(job) == true }) {
+        } else if members.contains(where: { $0.jobs.contains(job) }) {
             self = .waiting
         } else {
-            // A node of 1.4 runs the job if it has it, and otherwise removes it.
-            self = open.filter { $0.jobs == nil }.map(\.member.name).min().map(Self.pinned) ?? .removed
+            self = .removed
         }
     }
 
@@ -44,10 +42,8 @@ package enum JobPlacement: Equatable, Sendable {
 
     /// Whether a job's timer and its run may be dropped. A member that has not answered may declare the job.
     package static func drops(
-        _ job: String, after answers: [(member: Member, jobs: Set<String>?)], of members: [Member]
-    )
-        -> Bool
-    {
+        _ job: String, after answers: [(member: Member, jobs: Set<String>)], of members: [Member]
+    ) -> Bool {
         answers.count == members.count && JobPlacement(of: job, among: answers) == .removed
     }
 }

@@ -74,9 +74,10 @@ package struct Features: OptionSet, Hashable, Sendable {
     /// The node takes part in transactions that have a lead.
     package static let ledTransactions = Features(rawValue: 1 << 13)
 
-    /// What every release since 1.4 announces. A node that has these features refuses a peer that lacks them.
+    /// What every node announces. A node that has these features refuses a peer that lacks them.
     package static let required: Features = [
         .systemProcesses, .batchedCopies, .savedStops, .activities, .largeResults, .signals, .unorderedKeys,
+        .ledTransactions,
     ]
 }
 

@@ -85,7 +85,7 @@ extension LinkLoss: CustomStringConvertible {
         case .late: "the handshake took too long"
         case .refused(let reason): "refused the peer: \(reason.words)"
         case .unsupportedRelease:
-            "refused the peer: it runs a release before 1.4; upgrade it to 1.4 first"
+            "refused the peer: its release of ProcessHub is too old; upgrade it to 1.6 first"
         case .refusedByPeer(let refusal): "the peer refused: \(refusal.reason.words)"
         case .untrusted(let fault): "the peer is not trusted: \(fault)"
         case .untrustedByPeer(let fault): "the peer does not trust this node: \(fault)"

@@ -15,12 +15,9 @@ package struct ReleaseManifest: Equatable, Codable, Sendable {
         }
     }
 
-    /// Stands for a node whose version of ProcessHub has no manifest.
-    package static let unknown = ReleaseManifest(nil, kinds: [:], readsDifferences: nil)
-
     private let name: String?
     private let kinds: [String: Kind]
-    /// `nil` in ProcessHub 1.5.
+    /// `nil` in ProcessHub 1.5. That sends the same hello as 1.6, so only this keeps differences from it.
     fileprivate let readsDifferences: Bool?
     /// `nil` up to ProcessHub 1.6.
     fileprivate let compactsSleepers: Bool?
@@ -75,14 +72,11 @@ package struct MemberReleases: Sendable {
 
     package var isComplete: Bool { manifests.count == members.count }
 
-    /// Whether a member runs ProcessHub 1.4 or earlier. Those releases do not say which they are.
-    package var hasEarlierLibrary: Bool { manifests.values.contains(.unknown) }
-
     /// Whether a member lets processes fall asleep with removed data in their stored states.
     package var leavesRemovedData: Bool { manifests.values.contains { $0.compactsSleepers == nil } }
 
     package func allLack(_ method: MethodName, of kind: ProcessKind) -> Bool {
-        !members.isEmpty && isComplete && !hasEarlierLibrary && !manifests.values.contains { $0.has(method, of: kind) }
+        !members.isEmpty && isComplete && !manifests.values.contains { $0.has(method, of: kind) }
     }
 
     package func awaits(_ incarnation: Incarnation) -> Bool { manifests[incarnation] == nil && isMember(incarnation) }

@@ -31,7 +31,7 @@ extension HostedHub {
     }
 
     /// The jobs that each member declares, for the members that this node can reach.
-    private var jobsOfMembers: [(member: Member, jobs: Set<String>?)] {
+    private var jobsOfMembers: [(member: Member, jobs: Set<String>)] {
         let answering = answeringMembers
         return membersForJobs.compactMap { member in
             answering.first { $0.member.name == member.name }.map { (member, Set($0.hub.ownJobs.map(\.rawValue))) }

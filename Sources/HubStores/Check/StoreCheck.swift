@@ -35,14 +35,7 @@ struct StoreCheck: Sendable {
         Rule(text: "children are listed in UTF-8 byte order, in pages, each once") {
             try await $0.lists(.child, with: $0.store.children)
         },
-        Rule(text: "a store that is not shared lists its states in the same way") {
-            $0.store.isShared ? nil : try await $0.lists(.state, with: $0.store.states)
-        },
-        Rule(text: "a shared store that lists its states does so in the same way") { check in
-            guard check.store.isShared, (try? await check.store.states(of: check.hub, after: nil, limit: 1)) != nil
-            else { return nil }
-            return try await check.lists(.state, with: check.store.states)
-        },
+        Rule(text: "states are listed in the same way") { try await $0.lists(.state, with: $0.store.states) },
         Rule(text: "a store that deletes leaves no tombstone, and keeps later versions") { try await $0.deletes() },
         Rule(text: "among concurrent writers, the highest version wins") {
             try await $0.bearsManyWriters()

@@ -33,6 +33,8 @@ private final class DirectorySnapshot: HubStore {
         throw DirectoryStoreError(path: files.folder.path, cause: "is open only for reading")
     }
 
+    func delete(_ records: [StoredRecord]) -> Bool { false }
+
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         try await threads.perform { try self.files.read(keys) }
     }

@@ -67,7 +67,7 @@ extension Hub {
     }
 
     package func jobNames() async -> Set<String> {
-        Set(await runtime.jobs(of: runtime.members).flatMap { $0.jobs ?? [] })
+        Set(await runtime.jobs(of: runtime.members).flatMap(\.jobs))
     }
 
     /// Starts a run now, in addition to the scheduled runs.

@@ -58,18 +58,13 @@ extension Hub {
     ///     committed, whatever the closure does next.
     /// - Returns: what the closure returns.
     /// - Throws: the error of any of the methods, and nothing has changed then. ``HubError`` as
-    ///   ``transaction(isolation:_:)`` does, or with ``HubError/Code/unknownMethod`` while a member runs 1.4 or
-    ///   earlier.
+    ///   ``transaction(isolation:_:)`` does.
     public func transaction<Lead: Entity, Value>(
         from lead: Lead, isolation: isolated (any Actor)? = #isolation, _ call: (Lead) async throws -> Value
     ) async throws -> Value {
         let transactions = try checkMayBegin()
         guard lead.id.hub == id else {
             throw HubError(inTransaction: "\(lead.id) cannot lead a transaction of hub \(id): use its own hub")
-        }
-        if let old = runtime.handler.systemStates.members(without: .ledTransactions).first {
-            let why = "\(old) runs a release without transaction(from:): finish the deploy first"
-            throw HubError(.unknownMethod, why, outcome: .notExecuted)
         }
         let scope = TransactionScope(
             .closureOfLead(lead.id) { try await transactions.perform($0, key: $1) }, under: CallFrame.current.purpose)

@@ -131,11 +131,7 @@ extension Hub {
     func delete(page name: ChildID) async throws {
         guard let storage = runtime.storage else { return }
         let tombstone = record(name, version: 2, [])
-        try await usingStore {
-            try await storage.reader.inTime {
-                if try await !storage.store.delete([tombstone]) { _ = try await storage.store.write([tombstone]) }
-            }
-        }
+        try await usingStore { try await storage.reader.inTime { try await storage.store.remove([tombstone]) } }
     }
 
     private var recordsHub: HubID { StoredForm.erasedPages(of: id) }

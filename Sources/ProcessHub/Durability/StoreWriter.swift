@@ -359,7 +359,7 @@ final class StoreWriter: Sendable {
             guard !deletions.isEmpty,
                 batch.allSatisfy({ !$0.isSentinelCheck || response.refused.contains(record($0).key) })
             else { return .success(response) }
-            if try await !store.delete(deletions.map(record)) { _ = try await store.write(deletions.map(record)) }
+            try await store.remove(deletions.map(record))
             return .success(response)
         } catch {
             return .failure(error)

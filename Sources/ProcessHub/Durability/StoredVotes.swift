@@ -127,7 +127,7 @@ final class StoredVotes: Sendable {
             let tombstones = try votes.map(self.record).map {
                 StoredRecord(key: $0.key, version: $0.version, value: [])
             }
-            if try await !store.delete(tombstones) { _ = try await store.write(tombstones) }
+            try await store.remove(tombstones)
         }
     }
 

@@ -79,11 +79,7 @@ extension HubRuntime {
         var timeout = Limits.promptProbe / 2
         while !isOver, deploy.withLock({ $0.releases.awaits(member.incarnation) }) {
             _ = await calls.deadlines.within(timeout) { [self] in
-                guard let answer = try await askIfKnown(member.name, StoreInquiry(.manifest, exchangeManifests()))
-                else {
-                    return changeReleases { $0.heard(.unknown, from: member.incarnation) }
-                }
-                _ = try exchangeManifests(answer)
+                _ = try exchangeManifests(await ask(member.name, StoreInquiry(.manifest, exchangeManifests())))
             }
             try? await Task.sleep(for: timeout / 4)
             timeout = min(timeout * 2, Limits.historyWait)

@@ -136,13 +136,10 @@ extension HubRuntime {
 
     /// The longest retention of each kind on any member. During a deploy, a node with a shorter retention must not
     /// delete what the others keep.
-    ///
-    /// - Returns: `nil` if a member's release of the library cannot tell its times.
-    private func longestHistoryTimes(of members: [Member]) async throws -> [ProcessKind: Duration]? {
+    private func longestHistoryTimes(of members: [Member]) async throws -> [ProcessKind: Duration] {
         var times = ownHistoryTimes
         for member in members where member.name != calls.name {
-            guard let answer = try await askIfKnown(member.name, StoreInquiry(.historyTimes)) else { return nil }
-            times += answer.map(HistoryRetention.init(row:))
+            times += try await ask(member.name, StoreInquiry(.historyTimes)).map(HistoryRetention.init(row:))
         }
         let pairs = times.map { ($0.kind, Duration.nanoseconds($0.nanoseconds)) }
         return Dictionary(pairs, uniquingKeysWith: max)
@@ -166,8 +163,7 @@ extension HubRuntime {
             guard let end = page.last else { return last == nil ? nil : reading }
             last = end.key.child
             if case let present = members, present != asked {
-                guard let longest = try await longestHistoryTimes(of: present) else { return reading }
-                times = longest
+                times = try await longestHistoryTimes(of: present)
                 asked = present
             }
             let wall = calls.wall - calls.context.clocks.dispute.earlier.wholeNanoseconds

@@ -48,16 +48,17 @@ extension HubRuntime {
     var membersForJobs: [Member] { JobPlacement.members(members, leftOut: driver.inspect { $0.leftOutMembers }) }
 
     /// The members with their jobs, for ``JobPlacement``. A member that does not answer in time is left out.
-    func jobs(of members: [Member]) async -> [(member: Member, jobs: Set<String>?)] {
-        await answers(of: members) { (member: $0, jobs: try await self.jobs(on: $0.name)) }
+    func jobs(of members: [Member]) async -> [(member: Member, jobs: Set<String>)] {
+        await answers(of: members) { (member: $0, jobs: try await self.names(.jobs, on: $0.name)) }
     }
 
     /// The members with their backfills. A member that does not answer in time is left out.
     func backfills(of members: [Member]) async -> [(member: Member, backfills: Set<String>)] {
-        await answers(of: members) { member in
-            let rows = try await self.askIfKnown(member.name, StoreInquiry(.backfills)) ?? []
-            return (member: member, backfills: Set(rows.map { DeclaredJob(row: $0).name }))
-        }
+        await answers(of: members) { (member: $0, backfills: try await self.names(.backfills, on: $0.name)) }
+    }
+
+    private func names(_ topic: StoreInquiry.Topic, on node: NodeName) async throws -> Set<String> {
+        Set(try await ask(node, StoreInquiry(topic)).map { DeclaredJob(row: $0).name })
     }
 
     private func answers<Answer: Sendable>(
@@ -73,16 +74,7 @@ extension HubRuntime {
         }
     }
 
-    /// - Returns: `nil` if the member runs jobs, but its release is too old to name them.
-    private func jobs(on node: NodeName) async throws -> Set<String>? {
-        if let jobs = try await askIfKnown(node, StoreInquiry(.jobs)) {
-            return Set(jobs.map { DeclaredJob(row: $0).name })
-        }
-        let question = KindQuestion(kind: .job, mustRun: true)
-        return try await ask(node, StoreInquiry(.kinds, [question.row])).isEmpty ? [] : nil
-    }
-
-    private func ask(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState] {
+    func ask(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState] {
         if let states = try await askIfKnown(node, question) { return states }
         throw HubError(.notStored, "node \(node): \(StoreInquiry.unknownTopic)", outcome: .unknown)
     }

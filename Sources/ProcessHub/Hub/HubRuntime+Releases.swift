@@ -85,14 +85,14 @@ extension HubRuntime {
     /// The range of timeouts for asking members. It starts short, because wakes may wait for the first answers.
     private static let timeout = (Limits.promptProbe / 2)...Limits.storeAnswer
 
-    /// - Returns: the shapes of each member that has answered; empty if its release does not know the request.
+    /// - Returns: the shapes of each member that has answered.
     private func shapes(of members: some Sequence<Member>, within time: Duration) async -> [Incarnation: [StoredState]]
     {
         await withTaskGroup(of: (Incarnation, [StoredState]?).self) { group in
             for member in members {
                 group.addTask {
                     let answer = await self.calls.deadlines.within(time) {
-                        try await self.askIfKnown(member.name, StoreInquiry(.shapes)) ?? []
+                        try await self.ask(member.name, StoreInquiry(.shapes))
                     }
                     return (member.incarnation, try? answer?.get())
                 }
@@ -129,9 +129,9 @@ extension HubRuntime {
         // A store of an early version has entities without their shapes.
         let stored = releases.kinds.union((try? await pages?.prefixes()) ?? [])
         for orphan in stored.subtracting(kinds).subtracting(ignoredKinds).sorted() where !orphan.isSystem {
-            guard try await hasEntities(of: orphan) != false else { continue }
+            guard try await hasEntities(of: orphan) else { continue }
             for kind in new {
-                guard try await hasEntities(of: kind) != true else { continue }
+                if try await hasEntities(of: kind) { continue }
                 let why =
                     "hub \(id) has entities of the kind \(orphan), which this release lacks, so the new kind "
                     + "\(kind) is refused: \(orphan.fixForOrphans)"
@@ -143,21 +143,15 @@ extension HubRuntime {
         return shapes.filter { releases.refusal(of: $0.kind) == nil }
     }
 
-    /// - Returns: `nil` if the store cannot list its states.
-    private func hasEntities(of kind: ProcessKind) async throws(HubError) -> Bool? {
+    private func hasEntities(of kind: ProcessKind) async throws(HubError) -> Bool {
         if storage == nil { return try await !awakeEntities(of: kind).isEmpty }
         var last: ChildID?
         repeat {
-            do {
-                let page = try await storedEntities(of: kind, after: last)
-                let found = page.all.flatMap(\.records).compactMap { try? $0.copy()?.child?.kind }
-                // The prefix may belong to other processes whose ids have a colon too.
-                if !found.isEmpty { return found.contains(kind) }
-                last = page.next
-            } catch {
-                if error.code == .invalidConfiguration { return nil }
-                throw error
-            }
+            let page = try await storedEntities(of: kind, after: last)
+            let found = page.all.flatMap(\.records).compactMap { try? $0.copy()?.child?.kind }
+            // The prefix may belong to other processes whose ids have a colon too.
+            if !found.isEmpty { return found.contains(kind) }
+            last = page.next
         } while last != nil
         return false
     }

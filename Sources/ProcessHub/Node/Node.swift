@@ -88,7 +88,7 @@ public final class Node: Service, Home {
         self.network = network
         statusDirectory = status
         var identity = NodeIdentity(cluster: cluster, node: name, incarnation: incarnation)
-        identity.features = [.required, .ledTransactions]
+        identity.features = .required
         plan = TransportPlan(
             identity: identity, listen: listen,
             advertise: advertise, discovery: discovery, tls: tls)

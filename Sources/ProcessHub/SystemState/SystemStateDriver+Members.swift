@@ -19,12 +19,6 @@ extension SystemStateDriver {
         return .queued
     }
 
-    func members(without feature: Features) -> [NodeName] {
-        let switchboard = calls.switchboard
-        return callbacks?.members().filter { switchboard?.connection(to: $0)?.features.contains(feature) == false }
-            ?? []
-    }
-
     func received(_ message: SystemStateMessage, from peer: NodeName) {
         switch message {
         case .follow(let child, let follow): followed(child, follow, by: peer)

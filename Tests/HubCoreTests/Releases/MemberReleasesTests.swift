@@ -29,7 +29,7 @@ struct MemberReleasesTests {
         #expect(step([["old"], ["old"], ["old"]]) == .fail)
         #expect(step([["new"], ["new"]]) == .call)
         #expect(step([["new"]]) == .wait)
-        #expect(releases([manifest(["new"]), .unknown]).step(toCall: "new", of: "K", "K:1", on: "n2") == .fail)
+        #expect(releases([manifest(["new"]), ReleaseManifest("1", kinds: [:])]).step(toCall: "new", of: "K", "K:1", on: "n2") == .fail)
         members[0].traits.weight = 0
         #expect(step([["new"], [], ["new"]]) == .move(to: "n3"))
         members[2].service = .damped
@@ -41,7 +41,7 @@ struct MemberReleasesTests {
         let own = manifest(["a"])
         #expect(releases([own, own, ReleaseManifest("1", kinds: [:])]).isFullyDeployed)
         #expect(!releases([own, own]).isFullyDeployed)
-        for other in [manifest(["b"]), manifest(["a"], named: "2"), .unknown] {
+        for other in [manifest(["b"]), manifest(["a"], named: "2")] {
             var mixed = releases([own, own, other])
             #expect(!mixed.isFullyDeployed)
             #expect(mixed.see(members.dropLast()).isEmpty && mixed.isFullyDeployed)

@@ -41,6 +41,7 @@ struct SharedStore: Committing {
     func children(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
         try reach().children(of: hub, after: last, limit: limit)
     }
+    func delete(_ old: [StoredRecord]) -> Bool { false }
 
     func states(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
         try reach().states(of: hub, after: last, limit: limit)

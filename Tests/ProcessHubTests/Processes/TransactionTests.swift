@@ -83,6 +83,10 @@ struct TransactionTests {
         func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
             records.children(of: hub, after: last, limit: limit)
         }
+        func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+            records.states(of: hub, after: last, limit: limit)
+        }
+        func delete(_ old: [StoredRecord]) -> Bool { false }
     }
 
     private func withBank(

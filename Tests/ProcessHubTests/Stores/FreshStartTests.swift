@@ -118,6 +118,10 @@ private final class LateTombstones: HubStore {
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         memory.children(of: hub, after: last, limit: limit)
     }
+    func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        memory.states(of: hub, after: last, limit: limit)
+    }
+    func delete(_ old: [StoredRecord]) -> Bool { false }
 }
 
 distributed actor Purse: Replicated {

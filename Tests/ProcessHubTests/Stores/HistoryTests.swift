@@ -546,6 +546,9 @@ struct HistoryTests {
         func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
             records.children(of: hub, after: last, limit: limit)
         }
+        func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+            records.states(of: hub, after: last, limit: limit)
+        }
     }
 
     @Test("a large first state that arrives after an erasure is refused", arguments: [false, true])

@@ -42,6 +42,7 @@ final class HangingStore: HubStore {
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         memory.children(of: hub, after: last, limit: limit)
     }
+    func delete(_ old: [StoredRecord]) -> Bool { false }
 
     func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         memory.states(of: hub, after: last, limit: limit)

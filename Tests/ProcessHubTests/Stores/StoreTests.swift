@@ -94,6 +94,7 @@ final class Disk: HubStore {
         try check()
         return memory.children(of: hub, after: last, limit: min(limit, 3))
     }
+    func delete(_ old: [StoredRecord]) -> Bool { false }
 
     func states(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
         try check()

@@ -52,6 +52,10 @@ struct StoreUpkeepTests {
         func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
             records.children(of: hub, after: last, limit: limit)
         }
+        func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+            records.states(of: hub, after: last, limit: limit)
+        }
+        func delete(_ old: [StoredRecord]) -> Bool { false }
     }
 
     private static let kinds: @Sendable (inout HubConfiguration) -> Void = { $0.processes = [Alarm.self] }

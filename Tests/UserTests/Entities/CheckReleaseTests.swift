@@ -79,6 +79,7 @@ private struct Sealed: HubStore {
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         base.children(of: hub, after: last, limit: 1)
     }
+    func delete(_ old: [StoredRecord]) -> Bool { false }
     func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         base.states(of: hub, after: last, limit: 1)
     }

@@ -109,6 +109,7 @@ struct NotingStore: HubStore {
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         records.children(of: hub, after: last, limit: limit)
     }
+    func delete(_ old: [StoredRecord]) -> Bool { false }
 
     func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         records.states(of: hub, after: last, limit: limit)

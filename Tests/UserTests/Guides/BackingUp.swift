@@ -226,7 +226,7 @@ final class BackupTests: Sendable {
         #expect(Set(bar.steps).isSuperset(of: ["backup", "restore", "configure"]))
     }
 
-    @Test("a store that cannot list its states is refused by name, and the earlier backup stays")
+    @Test("if the store fails to list its states, the backup fails and the earlier one stays")
     func unlistable() async throws {
         struct Plain: HubStore {
             let records = MemoryStore()
@@ -235,12 +235,16 @@ final class BackupTests: Sendable {
             func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
                 records.children(of: hub, after: last, limit: limit)
             }
+            func states(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
+                throw HubError(.notStored, "no list of states", outcome: .notExecuted)
+            }
+            func delete(_ old: [StoredRecord]) -> Bool { false }
         }
         try Data("earlier".utf8).write(to: URL(filePath: file))
         let hub = try Hub("h", on: Node(name: "a", logger: GuideCluster.logger)) { $0.store = Plain() }
         try await hub.node.run {
             let error = await #expect(throws: HubError.self) { try await hub.backup(to: self.file) }
-            #expect(error?.message == "the store Plain lacks states(of:after:limit:)")
+            #expect(error?.message.contains("no list of states") == true)
         }
         #expect(try String(contentsOfFile: file, encoding: .utf8) == "earlier")
     }

@@ -66,6 +66,10 @@ enum OwnDatabaseGuide {
         func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
             memory.children(of: hub, after: last, limit: limit)
         }
+        func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+            memory.states(of: hub, after: last, limit: limit)
+        }
+        func delete(_ old: [StoredRecord]) async -> Bool { await memory.delete(old) }
     }
 }
 

@@ -29,6 +29,7 @@ private final class GatedReads: HubStore {
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         records.children(of: hub, after: last, limit: limit)
     }
+    func delete(_ old: [StoredRecord]) -> Bool { false }
 
     func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         records.states(of: hub, after: last, limit: limit)
