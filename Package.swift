@@ -296,6 +296,14 @@ let package = Package(
             ], path: "Tests/Programs/Body",
             swiftSettings: settings),
         .executableTarget(
+            name: "cluster-program",
+            dependencies: [
+                "ProcessHub", "HubCommand", "phubSupport",
+                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                .product(name: "Logging", package: "swift-log"),
+            ],
+            path: "Tests/Programs/Cluster", swiftSettings: settings),
+        .executableTarget(
             name: "handoff-program",
             dependencies: [
                 "Handoff", "ProcessHub",
@@ -385,7 +393,7 @@ let package = Package(
             dependencies: [
                 "phub", "body-program", "handoff-program", "Handoff", "ProcessHub", "HubAdmin", "HubCommand",
                 "HubMetrics", "HubSecret", "HubTesting", "DemoProcesses", "phub-demo", "DemoCommands", "phubSupport",
-                "trap-program", "HubClient", "HubGateway", "HubWire",
+                "trap-program", "cluster-program", "HubClient", "HubGateway", "HubWire",
                 "TestPostgres", "TestSupport",
                 .product(name: "Hummingbird", package: "hummingbird", condition: admin),
                 .product(name: "Instrumentation", package: "swift-distributed-tracing"),

@@ -1116,21 +1116,6 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/BulkPage"}
         default: {$ref: "#/components/responses/Fault"}
-  /v1/entities/finish-erasing:
-    post:
-      tags: [state]
-      summary: Finishes the entities that interrupted erasures of the kind have left half erased
-      operationId: finishErasing
-      parameters:
-        - {name: kind, in: query, required: true, schema: {type: string, minLength: 1, examples: [Order]}}
-        - {$ref: "#/components/parameters/hub"}
-      responses:
-        "200":
-          description: Their number
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/BulkPage"}
-        default: {$ref: "#/components/responses/Fault"}
   /v1/set-aside:
     parameters:
       - {$ref: "#/components/parameters/hub"}

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Lints, builds and runs all tests, also those that a plain `swift test` leaves out for time.
 # Arguments go to `swift test`, for instance: dev/before-push.sh --filter Mailbox
-# dev/check.sh is a deprecated name of this script.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ArgumentParser
-internal import Foundation
 public import ProcessHub
 public import ServiceLifecycle
 
@@ -31,7 +30,8 @@ public enum HubNodeCommand {
 
     /// Runs a node with one hub, calls `body` when the node is ready, and leaves when `body` returns.
     ///
-    /// A signal cancels `body`. To let a server finish its requests, use ``main(_:release:directory:_:services:)``.
+    /// A signal cancels `body`. To let a server finish its requests, use
+    /// ``main(_:release:directory:storeVariable:_:services:)``.
     public static func main(
         _ hub: HubID, _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void,
         while body: @escaping @Sendable (Hub) async throws -> Void
@@ -51,24 +51,13 @@ public enum HubNodeCommand {
     ///     the command line replaces it.
     ///   - directory: lets the program run without settings. A node that has no other store keeps its processes in a
     ///     folder of its name in this directory. Without a name, seeds and DNS names, it is called `local`.
+    ///   - storeVariable: the variable in which the platform names its database, such as `DATABASE_URL`. `PHUB_STORE`
+    ///     replaces its value.
     ///   - configure: configures the hub, as for ``main(_:_:)``.
     ///   - services: makes the services. It runs before the node does, so it must not call a process. For a schema or
     ///     TypeScript, it runs with a hub that never starts, and the services are not run.
     public static func main(
-        _ hub: HubID, release: String? = nil, directory: String? = nil,
-        _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void,
-        services: @Sendable (Hub) async throws -> [any Service]
-    ) async {
-        await ProgramDefaults.$current.withValue(ProgramDefaults(release: release, directory: directory)) {
-            await dispatch(hub, configure, services: services) { try await $0.serve(services) }
-        }
-    }
-
-    /// Like ``main(_:release:directory:_:services:)``, for a platform that names its database in a variable.
-    ///
-    /// `storeVariable` is the name of that variable, such as `DATABASE_URL`. `PHUB_STORE` replaces its value.
-    public static func main(
-        _ hub: HubID, release: String? = nil, directory: String? = nil, storeVariable: String,
+        _ hub: HubID, release: String? = nil, directory: String? = nil, storeVariable: String? = nil,
         _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void,
         services: @Sendable (Hub) async throws -> [any Service]
     ) async {
@@ -98,7 +87,7 @@ public enum HubNodeCommand {
         }
         do {
             let words = Array(CommandLine.arguments.dropFirst())
-            NodeOptions.warnOfRepeats(in: words)
+            try NodeOptions.refuseRepeats(in: words)
             // Without any argument, the parser would bury a mistake in the environment variables under its whole help.
             let command = try ProgramCommand.parse(words.isEmpty ? ["--"] : words)
             try await run(NodeProgram(command.options, hub: hub, configure))
@@ -139,16 +128,11 @@ extension ParsableCommand {
 }
 
 extension NodeOptions {
-    /// Warns of flags that are given twice. It is no error, because a service file that overrides its own flags must
-    /// still start the node after an upgrade.
-    package static func warnOfRepeats(in words: [String]) {
-        var complaints = RepeatedOptions.complaints(about: words, parse: parse)
-        if words.count(where: { $0.hasPrefix("--label") }) > 1, let labels = try? parse(words).labels {
-            let repeated = Dictionary(grouping: Set(labels)) { $0.prefix { $0 != "=" } }.filter { $1.count > 1 }
-            complaints += repeated.keys.sorted().map { "--label \($0) is given several values" }
-        }
-        for complaint in complaints {
-            try? FileHandle.standardError.write(contentsOf: Data("warning: \(complaint); the last is used\n".utf8))
-        }
+    /// Throws if a flag, or a label, is given different values, of which only the last would count.
+    package static func refuseRepeats(in words: [String]) throws {
+        if let why = RepeatedOptions.complaints(about: words, parse: parse).first { throw ValidationError(why) }
+        guard words.count(where: { $0.hasPrefix("--label") }) > 1, let labels = try? parse(words).labels else { return }
+        let repeated = Dictionary(grouping: Set(labels)) { $0.prefix { $0 != "=" } }.filter { $1.count > 1 }
+        if let key = repeated.keys.min() { throw ValidationError("--label \(key) is given several values") }
     }
 }

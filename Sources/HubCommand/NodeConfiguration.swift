@@ -78,16 +78,11 @@ extension NodeConfiguration {
     private func resolved(beside file: String) -> NodeConfiguration {
         let folder = file.lastIndex(of: "/").map { String(file[...$0]) } ?? ""
         func beside(_ path: String) -> String { path.hasPrefix("/") || path.isEmpty ? path : folder + path }
-        // A file that exists only relative to the working directory is still found, for compatibility.
-        func found(_ path: String) -> String {
-            !FileManager.default.fileExists(atPath: beside(path)) && FileManager.default.fileExists(atPath: path)
-                ? path : beside(path)
-        }
         var settings = self
-        settings.certificate = certificate.map(found)
-        settings.key = key.map(found)
-        settings.authority = authority.map(found)
-        settings.status = status.map(found)
+        settings.certificate = certificate.map(beside)
+        settings.key = key.map(beside)
+        settings.authority = authority.map(beside)
+        settings.status = status.map(beside)
         settings.store = store.map { StoreSetting.isAddress($0) ? $0 : beside($0) }
         return settings
     }

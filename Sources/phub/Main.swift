@@ -14,10 +14,7 @@ struct Phub: AsyncParsableCommand {
         commandName: "phub", abstract: "ProcessHub on the command line.",
         discussion: "`phub --generate-completion-script bash` (or zsh, fish) prints a shell completion script.",
         version: ThisProgram.version,
-        subcommands: [
-            FormerIdleCommand.self, DemoNodeCommand.self, FormerStormCommand.self, StormNodeCommand.self,
-            SplitNodeCommand.self,
-        ],
+        subcommands: [DemoNodeCommand.self],
         groupedSubcommands: [
             CommandGroup(
                 name: "Nodes",
@@ -41,7 +38,7 @@ struct Phub: AsyncParsableCommand {
                     StateCommand.self, HistoryCommand.self, EditCommand.self, RevertCommand.self, BackupCommand.self,
                     RestoreCommand.self, SetAsideCommand.self, ExportCommand.self, ImportCommand.self,
                 ]),
-            CommandGroup(name: "Try and test", subcommands: [DemoCommand.self, DevCommand.self]),
+            CommandGroup(name: "Try it", subcommands: [DemoCommand.self]),
         ])
 
     /// Like the usual `main`, but a command with `--json` prints its error as the API does.
@@ -49,7 +46,7 @@ struct Phub: AsyncParsableCommand {
         do {
             let words = Array(CommandLine.arguments.dropFirst())
             if words.first == NodeCommand.configuration.commandName {
-                NodeOptions.warnOfRepeats(in: Array(words.dropFirst()))
+                try NodeOptions.refuseRepeats(in: Array(words.dropFirst()))
             } else {
                 try refuseRepeatedOptions(in: words)
             }

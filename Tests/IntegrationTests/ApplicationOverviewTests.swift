@@ -55,7 +55,7 @@ struct ApplicationOverviewTests {
                 try await hub[Kiosk.self, "k"].reset()
             }
             for hub in cluster.hubs { hub.node.takeSample() }
-            let methods = try await ask(until: { $0.count == 2 }) { try await overview(cluster).methods ?? [] }
+            let methods = try await ask(until: { $0.count == 2 }) { try await overview(cluster).methods }
             #expect(methods.map(\.method) == ["sell(_:)", "reset()"])
             #expect(methods.map { [$0.calls, $0.errors, $0.refusals] } == [[8, 2, 4], [2, 0, 0]])
             #expect(methods.allSatisfy { $0.p99 != nil })

@@ -124,7 +124,7 @@ struct FailedSendsTests {
             try await ask(until: { $0.first?.lastError != nil }) { try await hub.pending(of: "ann").sends }
             let overview = try await cluster.client.ask(OverviewAnswer.self, .GET, ["v1", "overview"])
             #expect(
-                overview.activities?.map { "\($0.name) \($0.failed) \($0.isFailing)" } == [
+                overview.activities.map { "\($0.name) \($0.failed) \($0.isFailing)" } == [
                     "Fax 2 true", "Telegram 1 true",
                 ])
             for (command, words) in [

@@ -4,7 +4,9 @@ import Foundation
 import TestSupport
 import Testing
 
-@testable import phub
+@testable import cluster_program
+
+private let program = BuiltProgram.url(of: "cluster-program")
 
 @Suite("Storm")
 struct StormTests {
@@ -64,7 +66,7 @@ struct StormTests {
         "the storm refuses what it cannot do",
         arguments: [["--nodes", "2"], ["--children", "0"], ["--kills", "-1"], ["--kills", "some"]])
     func refused(arguments: [String]) async throws {
-        #expect(try await Program.run(["storm"] + arguments).status == 64)
+        #expect(try await Program.run(["storm"] + arguments, of: program).status == 64)
     }
 }
 
@@ -75,7 +77,7 @@ struct StormRunTests {
         let kills = Strict.limit(200, otherwise: 4)
         let timeout = Strict.limit(15, otherwise: 120)
         let storm = try await RunningProgram(
-            [Program.url.path, "storm", "--children", "60", "--kills", "\(kills)", "--within", "\(timeout)"])
+            [program.path, "storm", "--children", "60", "--kills", "\(kills)", "--within", "\(timeout)"])
         try await eventually("the end of the storm", within: 1_200) { !storm.isRunning }
         #expect(try await storm.end().status == 0, "\(storm.output)")
         #expect(storm.output.contains("nothing lost"))

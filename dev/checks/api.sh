@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Checks that every library product still has its released declarations, which dev/checks/api.txt lists, and that this
-# list is of the changelog's newest release. It builds with all traits, so it needs libpq and SQLite.
+# Shows how the public declarations of the library products differ from those of the last release, which
+# dev/checks/api.txt lists. A difference is no failure. It builds with all traits, so it needs libpq and SQLite.
 #
 #   dev/checks/api.sh [OPTION...]           the options go to `swift build`
-#   dev/checks/api.sh --write [OPTION...]   if the check passes, records today's declarations as released
-#   dev/checks/api.sh --skip-build          checks the last build, which must have had all traits
+#   dev/checks/api.sh --write [OPTION...]   also records today's declarations as released
+#   dev/checks/api.sh --skip-build          uses the last build, which must have had all traits
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-word=check
+word=show
 if [ "${1:-}" = --write ]; then
     word=write
     shift

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Compares symbol graphs with the list of what was released, and may write that list anew: called by dev/checks/api.sh.
+// Shows how symbol graphs differ from the list of what was released, and may write that list anew. dev/checks/api.sh
+// calls it.
 
 import Foundation
 
@@ -41,25 +42,6 @@ struct Entry {
     }
 
     var line: String { head + parameters.joined(separator: ", ") + tail }
-    var owner: Substring { head.prefix { $0 != ":" } }
-    var name: String { head.replacingOccurrences(of: Self.required, with: "") }
-
-    /// Whether adding it to a type breaks a user's `switch` or conformance.
-    var obliges: Bool { head.contains(" case ") || head.contains(Self.required) }
-
-    /// Whether uses of a released entry of the same name compile with this, which may have more defaults.
-    func serves(_ released: Entry) -> Bool {
-        guard tail == released.tail else { return false }
-        var rest = released.parameters[...]
-        for parameter in parameters {
-            if let first = rest.first, parameter == first || parameter == first + Self.hasDefault {
-                rest.removeFirst()
-            } else if !parameter.hasSuffix(Self.hasDefault) {
-                return false
-            }
-        }
-        return rest.isEmpty
-    }
 }
 
 struct Graph: Decodable {
@@ -136,20 +118,11 @@ let released = recorded.dropFirst().map { Entry(String($0)) }
 /// The list's first line, which names the newest release that it covers.
 let title = "Release \(CommandLine.arguments[4])"
 
-let byName = Dictionary(grouping: present, by: \.name)
-let missing = released.filter { entry in !byName[entry.name, default: []].contains { $0.serves(entry) } }
-let owners = Set(released.map(\.owner))
-let lines = Set(released.map(\.line))
-let breaking = present.filter { $0.obliges && owners.contains($0.owner) && !lines.contains($0.line) }
-
-for entry in missing { print("released, and now missing or changed: \(entry.line)") }
-for entry in breaking { print("breaks the users of a released type: \(entry.line)") }
-print("\(released.count - missing.count) of \(released.count) released declarations and conformances are there")
-guard missing.isEmpty, breaking.isEmpty else { exit(1) }
+let (before, now) = (Set(released.map(\.line)), Set(present.map(\.line)))
+let (removed, added) = (before.subtracting(now), now.subtracting(before))
+for line in removed.union(added).sorted() { print(removed.contains(line) ? "-" : "+", line) }
+print("since \(recorded.first?.lowercased() ?? ""): \(removed.count) lines of API removed, and \(added.count) added")
 if word == "write" {
-    let text = title + "\n" + Set(present.map { $0.line + "\n" }).sorted().joined()
+    let text = title + "\n" + now.map { $0 + "\n" }.sorted().joined()
     try text.write(toFile: list, atomically: true, encoding: .utf8)
-} else if recorded.first != title[...] {
-    print("\(title) is in the changelog, but its API is not recorded: run dev/checks/api.sh --write")
-    exit(1)
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The judge of dev/nodes/cuts.sh: reads what the nodes of `phub split-node` said, and prints a row for each hub.
+// The judge of dev/nodes/cuts.sh: reads what the nodes of `cluster-program split-node` said, and prints a row for each hub.
 //
 //   node dev/nodes/cuts.mjs FOLDER NODES
 //       waits until every counter runs once and answers

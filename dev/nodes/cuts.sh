@@ -5,7 +5,7 @@
 # iptables rule if available, otherwise a blackhole route.
 #
 #   dev/nodes/cuts.sh [NODES] [PROGRAM] [TRIAL...]
-#       3 to 7 nodes (default 5); PROGRAM is a built phub; all trials by default
+#       3 to 7 nodes (default 5); PROGRAM is a built phub, with cluster-program beside it; all trials by default
 #
 # views: cuts, kill -9, pauses and restarts. Views must agree 2 s after a start, leave, kill -9 or restart, and 5 s
 # after a fault heals.
@@ -21,17 +21,18 @@ count=${1:-5}
 here=$(cd "$(dirname "$0")/../.." && pwd)
 phub=${2:-$here/.build/release/phub}
 [[ $count =~ ^[3-7]$ ]] || { echo "NODES: 3 to 7" >&2; exit 64; }
-[ -x "$phub" ] || { echo "$phub: build it first" >&2; exit 64; }
+counters=$(dirname "$phub")/cluster-program
+for program in "$phub" "$counters"; do
+    [ -x "$program" ] || { echo "$program: build it first" >&2; exit 64; }
+done
 trials=${*:3}
 
 source "$here/dev/nodes/namespaces.sh"
 failed=0
 
-start() { # node, command and its options
-    local index=$1
-    shift
-    set -- "$index" "${@:-node}"
-    ip netns exec "$(space "$1")" "$phub" "${@:2}" --name "n$1" --cluster cuts --listen "$(address "$1"):7946" \
+start() { # node, then a program with its command and options; phub node by default
+    [ $# -gt 1 ] || set -- "$1" "$phub" node
+    ip netns exec "$(space "$1")" "${@:2}" --name "n$1" --cluster cuts --listen "$(address "$1"):7946" \
         --seed "$(address 1):7946" --seed "$(address 2):7946" --status "$work/status" \
         --cert "$work/n$1.pem" --key "$work/n$1.key" --ca "$work/ca.pem" --log-level info \
         >> "$work/n$1.out" 2>> "$work/n$1.log" &
@@ -171,7 +172,7 @@ try_views() {
 }
 
 start_counters() {
-    for index in $(seq "$count"); do start "$index" split-node --members "$count"; done
+    for index in $(seq "$count"); do start "$index" "$counters" split-node --members "$count"; done
 }
 
 with_counters() { # what is about to happen

@@ -3,8 +3,7 @@
 package import Foundation
 package import ProcessHub
 
-// The admin API's response bodies that tell an operator what is wrong in the cluster. Times are ISO 8601. Optional
-// properties that earlier releases lack are missing when the node that was asked runs such a release.
+// The admin API's response bodies that tell an operator what is wrong in the cluster. Times are ISO 8601.
 
 /// The state of the whole cluster, gathered from its members.
 package struct OverviewAnswer: Codable, Sendable {
@@ -21,35 +20,35 @@ package struct OverviewAnswer: Codable, Sendable {
     /// The processes with the highest load. `queues` has those with the most waiting calls.
     package var busiest: [ProcessLoad]
     package var queues: [ProcessLoad]
-    /// For each kind of the node that was asked, a sentence on what it may lose in a crash. Earlier releases have none.
-    package var crashCosts: [String]?
+    /// For each kind of the node that was asked, a sentence on what it may lose in a crash.
+    package var crashCosts: [String]
     /// Newest first.
     package var events: [ShownPastEvent]
-    /// Messages between processes whose delivery keeps failing, the longest stuck first. Earlier releases leave it out.
-    package var stuckSends: [ShownStuckSend]?
-    /// A sentence for each new kind that is refused, because it may be a renamed type. Earlier releases have none.
-    package var orphans: [String]?
+    /// Messages between processes whose delivery keeps failing, the longest stuck first.
+    package var stuckSends: [ShownStuckSend]
+    /// A sentence for each new kind that is refused, because it may be a renamed type.
+    package var orphans: [String]
     /// The number of messages and activities that were given up, over the hubs that could count them. Left out if no
-    /// hub could, and by earlier releases.
+    /// hub could.
     package var deadLetterCount: Int?
-    /// The load of each type of *activity*, outside work that a process has the hub run. Earlier releases leave it out.
-    package var activities: [ShownActivityLoad]?
-    /// The load of each method, from the members that count by method. Earlier releases leave it out.
-    package var methods: [MethodLoad]?
-    /// Oldest first. Earlier releases leave it out.
-    package var deploys: [ShownDeploy]?
+    /// The load of each type of *activity*, outside work that a process has the hub run.
+    package var activities: [ShownActivityLoad]
+    /// The load of each method, from the members that count by method.
+    package var methods: [MethodLoad]
+    /// Oldest first.
+    package var deploys: [ShownDeploy]
     /// A few examples of each sort of failing work, such as timers and jobs, and an upper bound on the number of
-    /// others. Earlier releases leave them out.
-    package var failingWork: [FailingWork]?
-    package var moreFailingWork: Int?
-    /// Whether every member has reported its failing work, which those up to 1.4 do not.
-    package var isWorkKnown: Bool?
-    /// The load of each gateway endpoint. Earlier releases leave it out.
-    package var gateway: [EndpointLoad]?
-    /// The imports, erasures and backfills that are under way, or have just ended. Earlier releases leave it out.
-    package var progress: [ShownProgress]?
-    /// The latest unknown names and malformed requests of the gateways' clients. Earlier releases leave it out.
-    package var badRequests: [ShownBadRequest]?
+    /// others.
+    package var failingWork: [FailingWork]
+    package var moreFailingWork: Int
+    /// Whether every member has reported its failing work.
+    package var isWorkKnown: Bool
+    /// The load of each gateway endpoint.
+    package var gateway: [EndpointLoad]
+    /// The imports, erasures and backfills that are under way, or have just ended.
+    package var progress: [ShownProgress]
+    /// The latest unknown names and malformed requests of the gateways' clients.
+    package var badRequests: [ShownBadRequest]
 }
 
 package struct ShownBadRequest: Codable, Hashable, Sendable {
@@ -87,9 +86,9 @@ package struct ShownHealth: Codable, Hashable, Sendable {
     package var storeLag: Double?
     package var storeFault: String?
     package var isPartitioned: Bool
-    /// Why the node has lately refused calls. Earlier releases leave it out.
+    /// Why the node has lately refused calls.
     package var overloads: [Overload]?
-    /// The nodes that use the same store but are not members. Earlier releases leave it out.
+    /// The nodes that use the same store but are not members.
     package var strangers: [String]?
 }
 

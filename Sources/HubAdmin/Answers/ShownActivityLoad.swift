@@ -18,8 +18,8 @@ package struct ShownActivityLoad: Codable, Hashable, Sendable {
     package var isFailing: Bool
     package var lastError: String?
     package var lastFailure: String?
-    /// The attempts that have thrown ``RetryLater``. Earlier releases leave this and the times out.
-    package var postponed: Int?
+    /// The attempts that have thrown ``RetryLater``.
+    package var postponed: Int
     /// The seconds of the attempts that have ended in the last five minutes. `p99` is the highest of any node.
     package var mean: Double?
     package var p99: Double?

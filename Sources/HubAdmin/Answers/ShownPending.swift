@@ -35,7 +35,7 @@ package struct ShownPending: Codable, Hashable, Sendable {
         package var lastError: String?
         /// When the back-off after a failure ends.
         package var nextAttempt: String?
-        /// When the running attempt began. Earlier releases leave it out.
+        /// When the running attempt began.
         package var began: String?
     }
 
@@ -44,7 +44,6 @@ package struct ShownPending: Codable, Hashable, Sendable {
     package var timerCount: Int
     package var sends: [Send]
     package var sendCount: Int
-    /// Earlier releases leave them out.
     package var activities: [Activity]?
     package var activityCount: Int?
 }

@@ -30,7 +30,6 @@ struct StateAnswer: Encodable {
 /// messages whose delivery keeps failing (*stuck sends*), and those that were given up (*dead letters*).
 package struct AsidesAnswer: Codable, Sendable {
     package var states: [Entry]
-    /// A node of an earlier release leaves these out.
     package var stuckSends: [ShownStuckSend]?
     package var deadLetters: [ShownDeadLetter]?
     package var hasMoreDeadLetters: Bool?
@@ -56,23 +55,24 @@ package struct AsidesAnswer: Codable, Sendable {
 package struct StoresAnswer: Codable, Sendable {
     /// The hubs that have a store.
     package var hubs: [String]
-    /// The hubs that refuse calls because a restore is unfinished; an earlier release does not say.
-    package var restoring: [String]?
-    package var cluster: String?
-    /// The hubs that allow transactions; an earlier release does not say.
-    package var withTransactions: [String]?
+    /// The hubs that refuse calls because a restore is unfinished.
+    package var restoring: [String]
+    package var cluster: String
+    /// The hubs that allow transactions.
+    package var withTransactions: [String]
 }
 
 /// The response to pausing, or resuming, the delivery of messages during a backup.
 package struct HoldAnswer: Codable, Sendable {
-    /// The members that run 1.0, and so do not take part. Only a node of 1.1 or 1.2 can have any.
-    package var earlier: [String]
+    /// Always empty. The `phub` of 1.6 requires it.
+    var earlier: [String] = []
 }
 
 /// The response to closing a hub to callers for a restore.
 package struct CloseAnswer: Codable, Sendable {
     package var wasClosed: Bool
-    package var earlier: [String]
+    /// Always empty. The `phub` of 1.6 requires it.
+    var earlier: [String] = []
 }
 
 /// The response to stopping one page of a hub's processes for a restore. `next` is the cursor of the next page.

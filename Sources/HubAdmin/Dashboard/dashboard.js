@@ -168,7 +168,7 @@ function hottest({ busiest }) {
 
 /** What is wrong with a member, if anything. */
 function troubleOf({ isAnswering, health }) {
-    if (!isAnswering) return "does not answer: it is stalled, or of an older release";
+    if (!isAnswering) return "does not answer: it may be stalled";
     if (health.isPartitioned) return "has no quorum and runs no processes";
     if (health.strangers?.length) return `shares its store with another cluster, or the network is split: ${health.strangers.join(", ")}`;
     if (health.storeFault) return `cannot write to its store: ${health.storeFault}`;
@@ -214,9 +214,7 @@ function showVerdict(overview) {
         lines.push({ tone: "busy", process: queues[0], text: ` on ${queues[0].node} has ${plural(queues[0].waiting, "call")} waiting.` });
     }
     if (lines.length === 0) {
-        lines.push(overview.isWorkKnown
-            ? { tone: "good", text: "All nodes answer, and no process, timer, job, send, activity or list is failing." }
-            : { tone: "busy", text: "All nodes answer, but those of ProcessHub 1.4 or earlier do not report timers and jobs." });
+        lines.push({ tone: "good", text: "All nodes answer, and no process, timer, job, send, activity or list is failing." });
     }
     for (const { text } of overview.progress ?? []) lines.push({ tone: "busy", text: `${text[0].toUpperCase()}${text.slice(1)}.` });
     show($("verdict"), lines.map((line, place) => ({ ...line, place })), (line) => String(line.place), "verdict-row", (row, line) => {

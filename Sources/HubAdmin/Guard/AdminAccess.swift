@@ -23,25 +23,19 @@ package enum AdminAccess: String, Hashable, Sendable, CaseIterable {
 /// limited to certain kinds and methods.
 struct AdminTokens: Sendable {
     let all: AdminToken
-    let read: AdminToken?
+    let read: AdminToken
     let scoped: ScopedTokens
 
     /// Reads the tokens in a directory, creating missing ones.
     static func made(in directory: StatusDirectory, log: Logger) throws(HubError) -> AdminTokens {
-        let all = try AdminToken.made(in: directory)
-        let scoped = ScopedTokens(in: directory, log: log)
-        do {
-            return AdminTokens(all: all, read: try AdminToken.made(in: directory, for: .read), scoped: scoped)
-        } catch {
-            // For compatibility, a read-only directory with only the full-access token must keep working.
-            log.warning("the read-only token is unavailable", metadata: ["reason": "\(error.message)"])
-            return AdminTokens(all: all, read: nil, scoped: scoped)
-        }
+        AdminTokens(
+            all: try AdminToken.made(in: directory), read: try AdminToken.made(in: directory, for: .read),
+            scoped: ScopedTokens(in: directory, log: log))
     }
 
     /// The access that a token grants, or `nil` if it is invalid.
     func access(by text: some StringProtocol) -> AdminAccess? {
         if all.matches(text) { return .all }
-        return read?.matches(text) == true ? .read : nil
+        return read.matches(text) ? .read : nil
     }
 }

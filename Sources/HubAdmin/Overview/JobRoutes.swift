@@ -65,7 +65,7 @@ package struct JobsAnswer: Codable, Sendable {
         package let timer: ShownPending.Timer?
         /// Whether a run has not ended. It may wait for its next attempt.
         package let isRunning: Bool
-        /// That run. Earlier releases leave it out.
+        /// That run.
         package let current: ShownPending.Activity?
         package let failure: String?
         /// Set only for a backfill.

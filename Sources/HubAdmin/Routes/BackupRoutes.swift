@@ -82,7 +82,7 @@ struct BackupRoutes: Sendable {
                     throw AdminFault.bad("\"step\" must be one of begin, renew, end")
                 }
                 try await hub.backupSite.pauseDeliveries(step, of: hub.id, for: Self.run(body.backup))
-                return .json(HoldAnswer(earlier: []))
+                return .json(HoldAnswer())
             },
             .post("/v1/backup/close", query: ["hub"]) { request in
                 let hub = try hub(of: request)
@@ -92,7 +92,7 @@ struct BackupRoutes: Sendable {
                 var options = RestoreOptions(only: only, removesOthers: body.removesOthers ?? false)
                 options.ids = body.ids.map { Set($0.map { ChildID($0) }) }
                 let closing = try await hub.backupSite.close(hub.id, for: Self.run(body.restore), options)
-                return .json(CloseAnswer(wasClosed: closing.wasClosed, earlier: []))
+                return .json(CloseAnswer(wasClosed: closing.wasClosed))
             },
             .post("/v1/backup/clear", query: ["hub"]) { request in
                 let hub = try hub(of: request)

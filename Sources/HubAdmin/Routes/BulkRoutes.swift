@@ -25,13 +25,6 @@ struct BulkRoutes: Sendable {
                 "/v1/entities/erase",
                 query: ["kind", "hub", "where", "all", "after", "stopped", "cancelActivities", "preview"]
             ) { try await erase($0) }.logged(as: "a step of an erasure"),
-            .post("/v1/entities/finish-erasing", query: ["kind", "hub"]) { request in
-                _ = try await request.body(NoBody.self)
-                let (hub, kind, _, _) = try EntityRoutes(hubs: hubs).query(request)
-                let result = try await hub.finishErasures(of: kind)
-                try result.check("erased", outcome: .unknown)
-                return .json(BulkPage(count: result.details.finished))
-            }.logged(as: "a step of an erasure"),
         ]
     }
 

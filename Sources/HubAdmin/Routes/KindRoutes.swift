@@ -12,7 +12,7 @@ package struct KindsAnswer: Codable, Sendable {
         package var methods: [Method]
         /// The error types that the kind has registered, whose values reach the caller.
         package var errors: [String]
-        /// What a process may lose when this node crashes. Earlier releases do not say.
+        /// What a process may lose when this node crashes.
         package var crashCost: String?
         /// Only for an entity: the fields that queries can use, and how many stored entities are not yet indexed by
         /// them.

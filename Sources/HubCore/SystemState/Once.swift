@@ -66,17 +66,12 @@ public struct KeyRetention: Hashable, Sendable {
     public var count: Int
     /// How many more keys with a `born` time are remembered without their answers; 10,000 by default, and at most
     /// 100,000. Older ones are refused. Keys without that time do not count, and stay for their whole ``time``.
-    public var digests = 10_000
+    public var digests: Int
 
     /// Creates a retention.
-    public init(time: Duration = .seconds(86_400), count: Int = 1_000) {
+    public init(time: Duration = .seconds(86_400), count: Int = 1_000, digests: Int = 10_000) {
         self.time = time
         self.count = count
-    }
-
-    /// Creates a retention with its own number of ``digests``.
-    public init(time: Duration = .seconds(86_400), count: Int = 1_000, digests: Int) {
-        self.init(time: time, count: count)
         self.digests = digests
     }
 }

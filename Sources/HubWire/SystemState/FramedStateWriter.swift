@@ -353,9 +353,6 @@ extension SystemStateChange {
         case .send(let send): send.call.arguments.count + send.call.checkpoint.count + 64
         case .key(_, let answer): if case .whole(let reply) = answer.reply { reply.bytes.count + 64 } else { 64 }
         case .digests(let added, _, _): max(1, added.count) * Limits.digestBytes
-        // Forces a compaction, because an older version of the library would mark only the first of these sends as
-        // failed.
-        case .sendFailed(_, _, _, let count) where count > 1: Limits.stateBytes
         // Forces a compaction, because the journal still has the events that were dropped.
         case .eventsBegin: Limits.stateBytes
         default: 32

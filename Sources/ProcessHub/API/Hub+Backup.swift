@@ -128,7 +128,7 @@ private struct OwnHub: BackupSite {
         try await hub.runtime.restore(step, step == .start ? [] : entries(in: batch), existing, as: restore)
     }
 
-    func compare(_ batch: [UInt8], with _: HubID, as restore: UInt64?) async throws -> RestoreComparison? {
+    func compare(_ batch: [UInt8], with _: HubID, as restore: UInt64?) async throws -> RestoreComparison {
         try await hub.runtime.compare(entries(in: batch), as: restore)
     }
 

@@ -25,8 +25,7 @@ package protocol BackupSite: Sendable {
     ///
     /// - Parameter restore: the id of the restore that has closed the hub; `nil` for a preview. With an id, the current
     ///   states that differ are also set aside, so that an operator can put them back.
-    /// - Returns: `nil` if the node runs an earlier release.
-    func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison?
+    func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison
     /// Stops a page of all processes, and returns the id to continue after.
     func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID?
     /// Performs one step of a restore for a batch of processes.

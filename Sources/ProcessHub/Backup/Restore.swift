@@ -82,7 +82,7 @@ final class Restore {
         let hubs = try await check()
         // Find out first whether all states fit, so that a refusal does not use up the room.
         if options.existing == .overwrite, !options.force, wanted == nil {
-            try await preview(hubs, mayBeUnknown: true) { try checkRoom(for: $1) }
+            try await preview(hubs) { try checkRoom(for: $1) }
         }
         var machine = RestoreMachine(existing)
         do {
@@ -358,22 +358,14 @@ final class Restore {
 extension Restore {
     /// Calls `show` with what the restore would do to each process, and writes nothing.
     func preview(_ show: (HubID, RestoreChange) throws -> Void) async throws {
-        try await preview(check(), mayBeUnknown: false, show)
+        try await preview(check(), show)
     }
 
-    /// - Parameter mayBeUnknown: whether to show nothing, instead of failing, if the node cannot compare.
-    private func preview(_ hubs: [HubID], mayBeUnknown: Bool, _ show: (HubID, RestoreChange) throws -> Void)
-        async throws
-    {
+    private func preview(_ hubs: [HubID], _ show: (HubID, RestoreChange) throws -> Void) async throws {
         var rooms: [HubID: ReplacementRoom] = [:]
         try await compare(with: hubs) { hub, comparison, entries in
             let expired = try await expired(among: entries, in: hub)
             let stopped = try await stopped(among: entries, in: hub)
-            guard let comparison else {
-                if mayBeUnknown { return }
-                let why = "this node runs an earlier release, which cannot show what a restore would change"
-                throw HubError(.refused, why, outcome: .notExecuted)
-            }
             for var change in comparison.processes {
                 if options.existing != .overwrite, change.action != .add {
                     change = RestoreChange(ChildID(change.id), options.existing == .keep ? .keep : .refuse)
@@ -396,16 +388,16 @@ extension Restore {
     /// Has the hubs keep the states that the restore will overwrite.
     private func setAside(in hubs: [HubID]) async throws {
         try await compare(with: hubs) { _, comparison, _ in
-            for change in comparison?.processes ?? [] { try checkRoom(for: change) }
-            replaced.setAside += comparison?.processes.count(where: \.isSetAside) ?? 0
-            replaced.lost += comparison?.processes.count(where: \.isLost) ?? 0
-            replaced.readableLost += comparison?.processes.count { $0.isLost && !$0.isUnreadable } ?? 0
+            for change in comparison.processes { try checkRoom(for: change) }
+            replaced.setAside += comparison.processes.count(where: \.isSetAside)
+            replaced.lost += comparison.processes.count(where: \.isLost)
+            replaced.readableLost += comparison.processes.count { $0.isLost && !$0.isUnreadable }
         }
     }
 
     /// Calls `body` with each comparison of a batch of the file with the hub. A closed hub also sets the differing
     /// states aside.
-    private func compare(with hubs: [HubID], _ body: (HubID, RestoreComparison?, [BackupEntry]) async throws -> Void)
+    private func compare(with hubs: [HubID], _ body: (HubID, RestoreComparison, [BackupEntry]) async throws -> Void)
         async throws
     {
         var inFile: [HubID: Set<ChildID>] = [:]
@@ -431,7 +423,7 @@ extension Restore {
             let page = try await site.page(of: hub, after: last)
             let others = try page.batches.flatMap(BackupEntry.entries(in:)).filter { !ids.contains($0.child.id) }
             for batch in try BackupEntry.batches(of: others.map { BackupEntry($0.child, nil) }) {
-                guard var found = try await site.compare(batch, with: hub, as: claim(on: hub)) else { return }
+                var found = try await site.compare(batch, with: hub, as: claim(on: hub))
                 // Processes that the hub's configuration declares are not removed, so report them only if their state
                 // was set aside.
                 found.processes.removeAll { [found] in !$0.isSetAside && found.declared.contains($0.id) }

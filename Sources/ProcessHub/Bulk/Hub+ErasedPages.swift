@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import HubCore
+internal import HubCore
 internal import HubStores
 internal import HubWire
 
@@ -32,15 +32,6 @@ struct ErasedPage: Codable {
 }
 
 extension Hub {
-    /// Finishes all interrupted erasures of a kind, for a `phub` of 1.5, which asks for that by itself.
-    package func finishErasures(of kind: ProcessKind) async throws -> BulkResult {
-        func finish(_ type: (some Entity).Type) async throws -> BulkResult {
-            let reader = try EntityReader(type, in: runtime)
-            return try await Bulk.run { try await finishPages(BulkErasure(QueryTerms()), as: 0, after: $0, reader) }
-        }
-        return try await finish(entityType(of: kind))
-    }
-
     /// Goes through the records up to the next that the erasure answers for.
     func finishPages<E>(_ erasure: BulkErasure, as run: UInt64, after position: String?, _ reader: EntityReader<E>)
         async throws -> BulkPage

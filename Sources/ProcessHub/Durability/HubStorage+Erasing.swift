@@ -65,7 +65,9 @@ extension HubStorage {
             let tombstones = own.filter { !$0.value.isEmpty && !used.contains($0.key.child) }
                 .filter { $0.version.lexicographicallyPrecedes(version) }
                 .map { StoreWrite(.chunk($0.key.child), version: version, value: []) }
-            if !tombstones.isEmpty { try await reader.inTime { try await self.store.remove(tombstones.map(self.writer.record)) } }
+            if !tombstones.isEmpty {
+                try await reader.inTime { try await self.store.remove(tombstones.map(self.writer.record)) }
+            }
             guard own.count == page.count, let end = own.last else { return }
             last = end.key.child
         }

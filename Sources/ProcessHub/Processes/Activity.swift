@@ -122,7 +122,7 @@ extension HubProcess {
     ///
     /// - Returns: the activity's ``ActivityContext/key``.
     /// - Throws: ``HubError``: ``HubError/Code/invalidConfiguration`` if the hub does not list the activity's type, or
-    ///   an error of ``send(to:_:)``. Nothing runs then.
+    ///   an error of ``send(to:deadline:_:)``. Nothing runs then.
     @discardableResult
     public func perform(_ activity: some Activity) async throws -> String { try keep(activity, then: nil) }
 

@@ -63,7 +63,7 @@ private struct Placeholder: Error {
 }
 
 extension HubProcess {
-    /// Sends a call like ``send(to:_:)``, and has one of this process's own methods called once with the result.
+    /// Sends a call like ``send(to:deadline:_:)``, and has one of this process's own methods called once with the result.
     ///
     /// ```swift
     /// try await send(to: bank) { try await $0.charge(cents) } then: { try await $0.charged($1) }
@@ -74,29 +74,15 @@ extension HubProcess {
     ///
     /// - Parameters:
     ///   - receiver: the process to call.
+    ///   - deadline: how long one attempt may take.
     ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
     ///   - then: runs now, with a stand-in for the answer, which it must pass on unchanged to a method of the given
     ///     process.
-    /// - Throws: ``HubError`` as ``send(to:_:)`` does, and ``HubError/Code/invalidConfiguration`` unless `then` passes on
+    /// - Throws: ``HubError`` as ``send(to:deadline:_:)`` does, and ``HubError/Code/invalidConfiguration`` unless `then` passes on
     ///   the answer exactly once. Nothing is sent then.
     public func send<Other: HubProcess, T: Sendable, U>(
-        to receiver: Other, _ call: @Sendable (Other) async throws -> T,
+        to receiver: Other, deadline: Duration? = nil, _ call: @Sendable (Other) async throws -> T,
         then: @Sendable (Self, SendAnswer<T>) async throws -> U
-    ) async throws {
-        try await send(call, to: receiver, then: then, deadline: nil)
-    }
-
-    /// Sends a call like ``send(to:_:then:)``, with the deadline of ``send(to:deadline:_:)``.
-    public func send<Other: HubProcess, T: Sendable, U>(
-        to receiver: Other, deadline: Duration, _ call: @Sendable (Other) async throws -> T,
-        then: @Sendable (Self, SendAnswer<T>) async throws -> U
-    ) async throws {
-        try await send(call, to: receiver, then: then, deadline: deadline)
-    }
-
-    private func send<Other: HubProcess, T: Sendable, U>(
-        _ call: @Sendable (Other) async throws -> T, to receiver: Other,
-        then: @Sendable (Self, SendAnswer<T>) async throws -> U, deadline: Duration?
     ) async throws {
         let systemState = ownSystemState
         systemState.block()

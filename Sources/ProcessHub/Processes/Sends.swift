@@ -22,25 +22,13 @@ extension HubProcess {
     ///
     /// - Parameters:
     ///   - receiver: a reference from ``Hub/process(_:as:orStart:metadata:tags:idle:)`` starts it if necessary.
+    ///   - deadline: how long one attempt may take before it is cancelled: at most an hour, and the node's call deadline
+    ///     by default. The receiver answers no other call meanwhile, so prefer an ``Activity`` for an outside service.
     ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
-    /// - Throws: ``HubError`` if the arguments cannot be encoded, or with ``HubError/Code/overloaded`` if too many
-    ///   sends are pending. Nothing is sent then.
-    public func send<Other: HubProcess, T>(to receiver: Other, _ call: @Sendable (Other) async throws -> T) async throws
-    {
-        try await send(call, to: receiver, nil)
-    }
-
-    /// Sends a call like ``send(to:_:)``, whose method may take longer than the node's call deadline.
-    ///
-    /// The receiver answers no other call meanwhile. For a call to an outside service, prefer an ``Activity``.
-    ///
-    /// - Parameters:
-    ///   - receiver: the process to call.
-    ///   - deadline: how long one attempt may take before it is cancelled; at most an hour.
-    ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
-    /// - Throws: ``HubError`` as ``send(to:_:)`` does, or if the deadline is out of range.
+    /// - Throws: ``HubError`` if the arguments cannot be encoded or the deadline is out of range, or with
+    ///   ``HubError/Code/overloaded`` if too many sends are pending. Nothing is sent then.
     public func send<Other: HubProcess, T>(
-        to receiver: Other, deadline: Duration, _ call: @Sendable (Other) async throws -> T
+        to receiver: Other, deadline: Duration? = nil, _ call: @Sendable (Other) async throws -> T
     ) async throws {
         try await send(call, to: receiver, nil, deadline: deadline)
     }

@@ -53,7 +53,7 @@ struct PresenceList: Codable, Equatable, Sendable {
     /// For the users whom no gateway has reported lately, the seconds of their leases that have passed. Without this,
     /// each move would give those users a full lease again.
     var silence: [String: Int]?
-    /// Those of them who have been silent for a round, sorted. Nodes of 1.4 and earlier know only this.
+    /// Those of them who have been silent for a round, as 1.4 and earlier have saved it instead.
     var unheard: [String]?
 }
 
@@ -97,8 +97,7 @@ struct Leases: Sendable {
         var list = list
         if case let users = users, users != Set(list.users) { list.users = users.sorted() }
         list.silence = silence
-        let unheard = list.silence?.filter { $0.value >= PresenceLimits.roundSeconds }.keys.sorted()
-        list.unheard = unheard == [] ? nil : unheard
+        list.unheard = nil
         return list
     }
 

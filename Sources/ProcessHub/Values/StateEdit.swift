@@ -20,7 +20,7 @@ package struct StateEdit: Codable, Sendable {
     var aside: String?
     /// To return to an earlier state: a time in the entity's history.
     private var asOf: UInt64?
-    /// The same, for an edit that also has `values`. Releases up to 1.5 would ignore those beside `asOf`.
+    /// The same, as 1.6 sends it with an edit that also has `values`.
     private var asOfWithValues: UInt64?
     /// Whether to go back although secrets are lost.
     package var force: Bool?
@@ -45,21 +45,13 @@ package struct StateEdit: Codable, Sendable {
         self.revision = revision
     }
 
-    /// Makes a node of 1.4 or 1.5 refuse an edit that uses newer properties, which it would silently ignore. This text
-    /// is put into `aside`, where it matches nothing.
-    private static let unknownUpTo15 = "(needs ProcessHub 1.6)"
-
     /// Makes this edit restore the state at `time`, in nanoseconds since 1970, like the id of a history entry. Its
     /// `values` are set after that.
-    package mutating func goBack(to time: UInt64) {
-        if values.isEmpty { asOf = time } else { asOfWithValues = time }
-        aside = values.isEmpty ? nil : Self.unknownUpTo15
-    }
+    package mutating func goBack(to time: UInt64) { asOf = time }
 
     init(_ change: StoredChange) {
         self.init()
         stored = change
-        aside = Self.unknownUpTo15
     }
 
     init(changing path: String, from old: StateJSON?, to new: StateJSON?) {

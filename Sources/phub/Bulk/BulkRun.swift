@@ -44,8 +44,6 @@ final class BulkRun: Sendable {
         do {
             let request = AdminExchange.Request(method: method, path: path, body: body)
             return try AdminClient.decode(Answer.self, from: try await client.ask(request, within: Self.stepTime))
-        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
-            throw AdminTarget.Fault(description: "this node runs an earlier release; choose another with --via")
         } catch let fault as AdminTarget.Fault {
             let partial = fault.json.flatMap { try? JSONDecoder().decode([String: Partial<Answer>].self, from: $0) }
             guard let answer = partial?["error"]?.value else { throw fault }

@@ -31,14 +31,10 @@ struct EraseCommand: AsyncParsableCommand {
     func validate() throws { try BulkRun.check(conditions) }
 
     func run() async throws {
-        do {
-            if all || !conditions.isEmpty { try await eraseMatches(of: process.id) } else { try await eraseOne() }
-        } catch let fault as AdminTarget.Fault where fault.lacksParameter {
-            throw AdminTarget.Fault(description: "this node runs an earlier release; choose another with --via")
-        }
+        if all || !conditions.isEmpty { try await eraseMatches(of: process.id) } else { try await eraseOne() }
     }
 
-    /// The options that are set. A node of 1.5 refuses each.
+    /// The options that are set.
     private func options(isPreview: Bool) -> [String: String?] {
         ["cancelActivities": cancelActivities, "preview": isPreview].mapValues { $0 ? "true" : nil }
     }
@@ -144,8 +140,4 @@ struct EraseCommand: AsyncParsableCommand {
     private func declined(_ why: String) -> AdminTarget.Fault {
         AdminTarget.Fault(description: "nothing was changed: \(why)", code: "declined")
     }
-}
-
-extension AdminTarget.Fault {
-    fileprivate var lacksParameter: Bool { code == "badRequest" && description.hasPrefix("this path has no parameter") }
 }

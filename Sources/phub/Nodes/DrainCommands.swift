@@ -17,7 +17,7 @@ struct NodeTarget: ParsableArguments {
         }
     }
 
-    /// How to reach a node: through its own API if possible, because nodes of older releases act only on themselves.
+    /// How to reach a node: through its own API, or through that of another member.
     struct Route {
         let client: AdminClient
         let name: String

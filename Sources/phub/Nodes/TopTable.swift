@@ -48,7 +48,7 @@ struct TopTable {
         dead.map { "\($0.name) is DEAD, since \(ShownTime.distance(of: $0.time, from: now)): \($0.why)" }
             + nodes.compactMap { node in
                 if node.isAnswering == false {
-                    return "\(node.name) does not answer: it is stalled, or of an older release"
+                    return "\(node.name) does not answer: it may be stalled"
                 }
                 if node.health?.isPartitioned == true { return "\(node.name) has no quorum and runs no processes" }
                 if let fault = node.health?.storeFault { return "\(node.name) cannot write to its store: \(fault)" }
@@ -77,27 +77,27 @@ struct TroubleTable {
     /// The all-clear, for when no trouble is listed. It is left out if a node or an activity has a problem.
     private var verdict: [String] {
         let nodes = TopTable(nodes: overview.nodes, dead: overview.dead, style: style)
-        if nodes.hasAlarms || overview.activities?.contains(where: \.isFailing) == true { return [] }
-        guard overview.isWorkKnown == true else {
-            return ["", "no process is failing, but nodes of ProcessHub 1.4 or earlier do not report timers and jobs"]
-        }
+        if nodes.hasAlarms || overview.activities.contains(where: \.isFailing) { return [] }
         return ["", style.green("no process, timer, job, send, activity or list is failing")]
     }
 
     private var progress: [String] {
-        guard let all = overview.progress, !all.isEmpty else { return [] }
+        let all = overview.progress
+        guard !all.isEmpty else { return [] }
         return [""] + all.map(\.text.escaped)
     }
 
     private var failingWork: [String] {
-        guard let work = overview.failingWork, !work.isEmpty else { return [] }
-        let more = overview.moreFailingWork ?? 0
+        let work = overview.failingWork
+        guard !work.isEmpty else { return [] }
+        let more = overview.moreFailingWork
         return [""] + work.map { "\(style.red($0.id.escaped)): \($0.text.escaped)" }
             + (more > 0 ? ["and up to \(grouped(Int64(more))) more"] : [])
     }
 
     private var gateway: [String] {
-        guard let loads = overview.gateway, !loads.isEmpty else { return [] }
+        let loads = overview.gateway
+        guard !loads.isEmpty else { return [] }
         let parts = EndpointLoad.Part.allCases
         let rows = loads.prefix(ObservationLimits.ranked).map { load -> [String] in
             let times: [Double?] = [load.p99, load.mean] + parts.map(load.mean(of:))
@@ -112,7 +112,7 @@ struct TroubleTable {
 
     /// Each error gets a line of its own, because a terminal cuts long lines off.
     private var activities: [String] {
-        let loads = (overview.activities ?? []).prefix(ObservationLimits.ranked)
+        let loads = overview.activities.prefix(ObservationLimits.ranked)
         guard !loads.isEmpty else { return [] }
         let rows = loads.map { load in
             [load.name.escaped, load.hub.escaped]
@@ -137,7 +137,7 @@ struct TroubleTable {
     /// New kinds that may be renamed types. Each fix gets its own line, because a terminal cuts long ones
     /// off.
     private var orphans: [String] {
-        (overview.orphans ?? []).flatMap { text -> [String] in
+        overview.orphans.flatMap { text -> [String] in
             guard let cut = text.firstRange(of: ": if ") else { return ["", style.red(text.escaped)] }
             let fixes = text[cut.lowerBound...].dropFirst(2).split(separator: "; ").map { String($0).escaped }
             return ["", style.red(String(text[..<cut.lowerBound]).escaped)] + fixes
@@ -146,7 +146,7 @@ struct TroubleTable {
 
     /// The messages between processes whose delivery keeps failing.
     private var stuck: [String] {
-        let table = Array((overview.stuckSends ?? []).prefix(ObservationLimits.ranked)).lines
+        let table = Array(overview.stuckSends.prefix(ObservationLimits.ranked)).lines
         return table.first.map { ["", style.red($0)] + table.dropFirst() } ?? []
     }
 

@@ -32,14 +32,10 @@ struct JobsCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        do {
-            guard let route = routes.first, let name else { return try await list() }
-            let data = try await admin.client().ask(.POST, ["v1", "jobs", route], query: ["hub": hub, "name": name])
-            try admin.tell(data) { (answer: ChangeAnswer) in
-                runNow ? "a run of \(name) begins" : answer.words(name, "is not halted")
-            }
-        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
-            throw AdminTarget.Fault(description: "this node runs an earlier release; choose another with --via")
+        guard let route = routes.first, let name else { return try await list() }
+        let data = try await admin.client().ask(.POST, ["v1", "jobs", route], query: ["hub": hub, "name": name])
+        try admin.tell(data) { (answer: ChangeAnswer) in
+            runNow ? "a run of \(name) begins" : answer.words(name, "is not halted")
         }
     }
 

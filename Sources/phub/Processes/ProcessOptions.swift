@@ -24,7 +24,7 @@ struct ProcessOptions: ParsableArguments {
 
     /// The path and query of the process's route, or of its subpath `what`.
     func place(_ what: String?) -> (path: [String], query: [String: String?]) {
-        // A proxy would remove these from a path. Other ids stay there, where nodes of older releases look for them.
+        // A proxy would remove these from a path.
         let isInQuery = ["", ".", ".."].contains(id)
         let path = ["v1", "processes", isInQuery ? "-" : id] + (what.map { [$0] } ?? [])
         return (path, ["hub": hub, "id": isInQuery ? id : nil])

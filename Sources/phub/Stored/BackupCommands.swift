@@ -90,9 +90,7 @@ struct RestoreCommand: AsyncParsableCommand {
         let anyServer = (text.contains("?") ? "&" : "?") + "target_session_attrs=any"
         let store = try StoreSetting(text.contains("target_session_attrs=") ? text : text + anyServer).makeStore()
         let known = try await admin.client().ask(StoresAnswer.self, .GET, ["v1", "backup"])
-        guard let cluster = fromCluster ?? known.cluster else {
-            throw AdminTarget.Fault(description: "this node runs an earlier release: pass --from-cluster")
-        }
+        let cluster = fromCluster ?? known.cluster
         let hubs = (hub.map { [$0] } ?? known.hubs).map { HubID($0) }
         guard !hubs.isEmpty else { throw AdminTarget.Fault(description: "no hub of this node has a store") }
         return try await RestoreSource(copying: hubs, of: ClusterName(cluster), in: store, options)

@@ -88,11 +88,7 @@ struct EditCommand: AsyncParsableCommand {
         let place = process.place("edit")
         let path = AdminClient.path(place.path, place.query, [("preview", "\(isPreview)")])
         let request = AdminExchange.Request(method: .POST, path: path, body: Data(StateJSON.object(body).text.utf8))
-        do {
-            return try await process.admin.client().ask(request, within: .seconds(60))
-        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
-            throw AdminTarget.Fault(description: "this node runs an earlier release; choose another with --via")
-        }
+        return try await process.admin.client().ask(request, within: .seconds(60))
     }
 
     private func assignments() throws -> [String: StateJSON] {

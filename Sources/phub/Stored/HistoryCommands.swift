@@ -24,12 +24,8 @@ struct ChangeOptions: ParsableArguments {
     func ask<Answer: Decodable>(_ verb: HTTPMethod, _ path: [String], _ more: [String: String?]) async throws -> Answer
     {
         let own = ["kind": kind, "release": release, "property": property, "method": method, "hub": hub]
-        do {
-            let data = try await admin.client().ask(verb, path, query: own.merging(more) { $1 }, within: .seconds(300))
-            return try AdminClient.decode(Answer.self, from: data)
-        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
-            throw AdminTarget.Fault(description: "this node runs an earlier release; choose another with --via")
-        }
+        let data = try await admin.client().ask(verb, path, query: own.merging(more) { $1 }, within: .seconds(300))
+        return try AdminClient.decode(Answer.self, from: data)
     }
 
     func printJSON(_ answer: some Encodable) throws {

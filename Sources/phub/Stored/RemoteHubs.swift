@@ -14,41 +14,19 @@ final class RemoteHubs: BackupSite {
     private let client: AdminClient
     /// The hubs that this program has closed to callers for a restore, and not opened again.
     private let closed = Mutex<Set<HubID>>([])
-    private let hasWarnedOfLoss = Atomic(false)
 
     init(client: AdminClient) { self.client = client }
 
     func warnIfClosed() {
         for hub in closed.withLock({ $0.sorted() }) {
-            warn("hub \(hub) keeps callers out until a restore completes, or you run `phub restore --cancel`")
+            let warning =
+                "warning: hub \(hub) keeps callers out until a restore completes, or you run `phub restore --cancel`"
+            try? FileHandle.standardError.write(contentsOf: Data("\(warning.escaped)\n".utf8))
         }
-    }
-
-    private func warn(_ text: String) {
-        try? FileHandle.standardError.write(contentsOf: Data("warning: \(text.escaped)\n".utf8))
-    }
-
-    /// Warns of nodes that run an earlier release, if there are any.
-    ///
-    /// - Parameter nodes: `nil` for the node that is asked.
-    private func warn(ofEarlier nodes: [String]?, _ effect: String) {
-        let names = nodes?.joined(separator: ", ") ?? "\(client.target.name)"
-        if !names.isEmpty { warn("an earlier release runs on \(names), so \(effect)") }
     }
 
     private func json(_ run: UInt64?) -> JSONValue { run.map { .string(String($0, radix: 16)) } ?? .null }
     private func json(_ id: ChildID?) -> JSONValue { id.map { .string($0.rawValue) } ?? .null }
-
-    /// - Returns: `nil` if the node's release lacks the step.
-    private func askIfKnown<Answer: Decodable>(_ step: String, of hub: HubID, _ body: [String: JSONValue]) async throws
-        -> Answer?
-    {
-        do {
-            return try await ask(step, of: hub, body) as Answer
-        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
-            return nil
-        }
-    }
 
     private func ask<Answer: Decodable>(_ step: String, of hub: HubID, _ body: [String: JSONValue]) async throws
         -> Answer
@@ -72,39 +50,25 @@ final class RemoteHubs: BackupSite {
     }
 
     func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws {
-        let answer: HoldAnswer? = try await askIfKnown(
-            "hold", of: hub, ["step": .string(step.rawValue), "backup": json(backup)])
-        if step == .begin {
-            warn(ofEarlier: answer?.earlier, "this backup may lose or repeat sends that are under way")
-        }
+        let _: HoldAnswer = try await ask("hold", of: hub, ["step": .string(step.rawValue), "backup": json(backup)])
     }
 
     func allowsTransactions(_ hub: HubID) async throws -> Bool {
-        try await client.ask(StoresAnswer.self, .GET, ["v1", "backup"]).withTransactions?.contains(hub.rawValue) == true
+        try await client.ask(StoresAnswer.self, .GET, ["v1", "backup"]).withTransactions.contains(hub.rawValue)
     }
 
     func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
         let ids = options.chosen?.sorted() ?? []
         var body = ["restore": json(restore), "only": json(ids.first), "removesOthers": .bool(options.removesOthers)]
-        // An earlier release refuses this key.
         if ids.count > 1 { body["ids"] = .array(ids.map { json($0) }) }
-        let answer: CloseAnswer? = try await askIfKnown("close", of: hub, body)
-        // The node lacks this step, or some member does. Undo the closing if it was this request's.
-        guard let answer, answer.earlier.isEmpty else {
-            if answer?.wasClosed == false { _ = try await open(hub, after: restore) }
-            throw AdminTarget.Fault(description: "a node runs a release before 1.1: upgrade it, or use its own phub")
-        }
+        let answer: CloseAnswer = try await ask("close", of: hub, body)
         _ = closed.withLock { $0.insert(hub) }
         return Closing(wasClosed: answer.wasClosed)
     }
 
-    func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison? {
-        let answer: RestoreComparison? = try await askIfKnown(
+    func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison {
+        try await ask(
             "compare", of: hub, ["batch": .string(Data(batch).base64EncodedString()), "restore": json(restore)])
-        if answer == nil, restore != nil, !hasWarnedOfLoss.exchange(true, ordering: .relaxed) {
-            warn(ofEarlier: nil, "the states that the restore replaces are not set aside")
-        }
-        return answer
     }
 
     func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {
@@ -113,9 +77,7 @@ final class RemoteHubs: BackupSite {
     }
 
     func open(_ hub: HubID, after restore: UInt64?) async throws -> Bool {
-        guard let answer: OpenAnswer = try await askIfKnown("open", of: hub, ["restore": json(restore)]) else {
-            throw AdminTarget.Fault(description: "this node runs an earlier release; choose another with --via")
-        }
+        let answer: OpenAnswer = try await ask("open", of: hub, ["restore": json(restore)])
         _ = closed.withLock { $0.remove(hub) }
         return answer.wasClosed
     }

@@ -29,7 +29,9 @@ struct MemberReleasesTests {
         #expect(step([["old"], ["old"], ["old"]]) == .fail)
         #expect(step([["new"], ["new"]]) == .call)
         #expect(step([["new"]]) == .wait)
-        #expect(releases([manifest(["new"]), ReleaseManifest("1", kinds: [:])]).step(toCall: "new", of: "K", "K:1", on: "n2") == .fail)
+        #expect(
+            releases([manifest(["new"]), ReleaseManifest("1", kinds: [:])]).step(
+                toCall: "new", of: "K", "K:1", on: "n2") == .fail)
         members[0].traits.weight = 0
         #expect(step([["new"], [], ["new"]]) == .move(to: "n3"))
         members[2].service = .damped

@@ -49,8 +49,8 @@ struct WatchedSite: BackupSite {
         return leavesOpen ? Closing(wasClosed: false) : try await site.close(hub, for: restore, options)
     }
 
-    func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison? {
-        leavesOpen ? nil : try await site.compare(batch, with: hub, as: restore)
+    func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison {
+        try await site.compare(batch, with: hub, as: leavesOpen ? nil : restore)
     }
 
     func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {

@@ -72,11 +72,11 @@ struct LeasesTests {
         #expect(saves == [28, 38])
     }
 
-    @Test("nodes of 1.4 tell and are told who has been silent for a round")
+    @Test("a list that 1.4 has saved tells who has been silent for a round")
     func earlierNodes() {
         let list = PresenceList(users: ["ada", "bob"], unheard: ["bob"])
         var leases = Leases(inheriting: list)
-        #expect(leases.updating(list).unheard == ["bob"])
+        #expect(leases.updating(list).silence?.keys.sorted() == ["bob"])
         #expect((1...20).filter { _ in leases.secondPassed() } == [10, 18])
     }
 

@@ -3,7 +3,7 @@
 internal import Distributed
 internal import ProcessHub
 
-/// A process that fails on request, for the chaos test `phub dev storm`.
+/// A process that fails on request, for the chaos test `cluster-program storm`.
 distributed actor StormProcess: HubProcess {
     struct Crash: Error {}
 

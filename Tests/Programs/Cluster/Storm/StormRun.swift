@@ -13,7 +13,7 @@ struct StormPlan: Sendable {
     let seed: UInt64
 }
 
-/// One run of the chaos test `phub dev storm`: launches nodes as subprocesses, kills and restarts them while the hub's
+/// One run of the chaos test `cluster-program storm`: launches nodes as subprocesses, kills and restarts them while the hub's
 /// processes start and stop, and checks the cluster after each kill.
 struct StormRun {
     private let plan: StormPlan

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The model of `phub dev storm`, a chaos test that kills nodes: the expected state of every child, based on the
+/// The model of `cluster-program storm`, a chaos test that kills nodes: the expected state of every child, based on the
 /// results that callers received.
 struct StormChecker {
     enum Fate: Hashable, Sendable {

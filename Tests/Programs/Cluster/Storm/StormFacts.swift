@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The messages between `phub dev storm`, a chaos test, and the nodes that it launches as subprocesses. `number` matches
+// The messages between `cluster-program storm`, a chaos test, and the nodes that it launches as subprocesses. `number` matches
 // a report to its command.
 
 /// A command from the parent to a storm node, sent as one line of JSON.

@@ -2,7 +2,7 @@
 
 internal import phubSupport
 
-/// Collects the reports of the nodes of `phub dev storm`, a chaos test, and updates the expected state. A `launch`
+/// Collects the reports of the nodes of `cluster-program storm`, a chaos test, and updates the expected state. A `launch`
 /// numbers one run of a node, from its start to its kill.
 actor StormReports {
     private(set) var checker = StormChecker()

@@ -6,7 +6,7 @@ internal import Logging
 internal import ProcessHub
 internal import phubSupport
 
-/// One node of the chaos test `phub dev storm`. It follows the commands (`StormFact`) of the program that launched it
+/// One node of the chaos test `cluster-program storm`. It follows the commands (`StormFact`) of the program that launched it
 /// until its standard input closes, and reports (`StormNews`) on standard output.
 struct StormNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
