@@ -30,6 +30,8 @@ struct HubStep: Sendable {
         var resumed: [InstanceID] = []
         var answers: [(id: UInt64, answers: [ChildAnswer])] = []
         var finished: [(id: UInt64, isRolledBack: Bool)] = []
+        var failed: [(id: UInt64, fault: OperationFault)] = []
+        var lookups: [SleeperLookup] = []
         /// `first` is emitted before the step's other effects, `notes` after them.
         var first: [HubNote] = []
         var notes: [HubNote] = []
@@ -62,6 +64,8 @@ struct HubStep: Sendable {
     mutating func announce(_ note: HubNote) { ensureRest(); rest?.first.append(note) }
     mutating func ask(_ action: AuthorityAction) { ensureRest(); rest?.questions.append(action) }
     mutating func place(_ question: PlacementQuestion) { ensureRest(); rest?.placements.append(question) }
+    mutating func lookUp(_ lookup: SleeperLookup) { ensureRest(); rest?.lookups.append(lookup) }
+    mutating func fail(_ id: UInt64, _ fault: OperationFault) { ensureRest(); rest?.failed.append((id, fault)) }
     mutating func record(_ records: DesiredRecords) { ensureRest(); rest?.records = records }
     mutating func drainEnded(moved: Int, failed: [ChildID]) { ensureRest(); rest?.drained = (moved, failed) }
     mutating func finish(_ operation: UInt64, isRolledBack: Bool) {

@@ -48,6 +48,8 @@ package enum HubEffect: Equatable, Sendable {
     case answer(OperationID, [ChildAnswer])
     /// Every child of the operation has been answered. `isRolledBack`: its starts were undone.
     case finished(OperationID, isRolledBack: Bool)
+    /// The operation has ended without an answer for any child. No `finished` follows.
+    case failed(OperationID, OperationFault)
 
     // MARK: To others
 
@@ -57,6 +59,9 @@ package enum HubEffect: Equatable, Sendable {
     case ask(AuthorityAction)
     /// Run the strategy without blocking the machine; answered by `placed`.
     case place(PlacementQuestion)
+    /// Find the children that are asleep in the stores; answered by `lookedUp`. Unless it is for a start, first wait a
+    /// while for the start of a declared child.
+    indirect case lookUp(SleeperLookup)
     /// The drain has ended. `failed` lists the children that could not be moved.
     case drained(moved: Int, failed: [ChildID])
     /// Send ``HubEvent/workContinued`` after the pending events have been handled.

@@ -46,6 +46,8 @@ package enum HubEvent: Equatable, Sendable {
     /// Ask the members for a child that this node's lookups do not find. Answered by ``HubNote/searched(_:_:)`` with
     /// this number. Without a child, it only asks whether a majority answers.
     case searchAsked(UInt64, ChildID?)
+    /// The answer to ``HubEffect/lookUp(_:)``: those of its children that are asleep.
+    indirect case lookedUp(SleeperLookup, Result<[ChildID: Sleeper], OperationFault>)
     /// This node has begun (`true`) or ceased to follow the events of a child that only its host may know of.
     case followed(ChildID, Bool)
 

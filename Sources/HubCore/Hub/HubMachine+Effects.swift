@@ -50,7 +50,10 @@ extension HubStep.Rest {
         if let records { effects.append(.record(records)) }
         for (id, due) in answers { effects.append(.answer(OperationID(id), due)) }
         for (id, isRolledBack) in finished { effects.append(.finished(OperationID(id), isRolledBack: isRolledBack)) }
+        for (id, fault) in failed { effects.append(.failed(OperationID(id), fault)) }
         for note in notes { effects.append(.tell(note)) }
+        // Lookups follow the rows and notes, so that they do not find a state that this step has erased.
+        for lookup in lookups { effects.append(.lookUp(lookup)) }
         if let drained { effects.append(.drained(moved: drained.moved, failed: drained.failed)) }
     }
 }

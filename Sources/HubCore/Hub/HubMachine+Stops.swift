@@ -89,6 +89,7 @@ extension HubMachine {
     mutating func tell(_ search: Searches.Search) {
         switch search.asker {
         case .caller(let number): hub.step.tell(.searched(number, search.result))
+        case .stop(let number): requests.rollCallEnded(number, search.result, &hub)
         case .operation(let place):
             // If a member has the child, the requester's retry will find it. A retry may also have done so already.
             guard search.result != .registered, hub.decided.state(of: place) == nil else { return }

@@ -100,6 +100,7 @@ extension HubMachine {
     mutating func tellInformed(_ isInformed: Bool) {
         self.isInformed = isInformed
         hub.step.tell(.informed(isInformed))
+        if isInformed, !exchange(&requests.wasInformed, with: true) { requests.resumePreparations() }
     }
 
     /// Sweeps now, and again after the timeout for members to report what they run.

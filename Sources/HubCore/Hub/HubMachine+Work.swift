@@ -45,6 +45,7 @@ extension HubMachine {
                 isIdle = false
             }
             if unregistered.hasWork, workOnUnregistered() { isIdle = false }
+            while let number = requests.rollCalls.popLast() { searches.add(nil, for: .stop(number)) }
             if searches.hasWork {
                 for search in searches.work(&hub) { tell(search) }
                 isIdle = false

@@ -146,12 +146,7 @@ package struct HubMachine: Machine, Equatable {
         case .startAsked(let id, let children, let options):
             requests.ask(id, .start(children, options), deadline: options.deadline, &hub)
         case .stopAsked(let id, let children, let options):
-            // The stop must outrank the stored states, even if the clock was set back.
-            if let epoch = options.sleepers.values.max() {
-                _ = hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions)
-            }
-            let work = AskedOperation.Work.stop(
-                children, asleep: Set(options.sleepers.keys), leavesKeys: options.leavesKeys, origin: options.origin)
+            let work = AskedOperation.Work.stop(children, leavesKeys: options.leavesKeys, origin: options.origin)
             requests.ask(id, work, deadline: options.deadline, chain: options.chain, &hub)
         case .changeAsked(let id, let child, let metadata, let tags, let deadline):
             let item = ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags)
@@ -164,7 +159,11 @@ package struct HubMachine: Machine, Equatable {
             forgive(child, withKind: true)
             requests.ask(id, .change(ChangeItem(restarting: child, isFresh: isFresh)), deadline: deadline, &hub)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
-        case .restoreChanged(let status): hub.restore = status
+        case .lookedUp(let lookup, let result): requests.lookedUp(lookup, result, &hub)
+        case .restoreChanged(let status):
+            // Statuses are posted from several threads, and a stale one could hold operations back for ever.
+            if status.isLater(than: hub.restore) { hub.restore = status }
+            requests.resumePreparations()
         case .instancesStarted(let instances, let recovered):
             for instance in instances { hosting.started(instance, recovered: recovered[instance], &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }

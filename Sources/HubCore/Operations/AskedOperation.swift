@@ -8,7 +8,7 @@
 package struct AskedOperation: Hashable, Sendable {
     /// The operation's cluster-wide id.
     package let key: RequestID
-    package let work: Work
+    package internal(set) var work: Work
     package let deadline: Instant
     /// The timestamp of the requests. It is replaced when an owner has a newer entry, and so calls a request outdated.
     package var stamp: Stamp { didSet { if firstStamp == .zero { firstStamp = stamp } } }
@@ -21,8 +21,12 @@ package struct AskedOperation: Hashable, Sendable {
     package internal(set) var placements: [[NodeName]] = []
     /// Whether `placements` are written to the registry with the children.
     package internal(set) var isRecorded = false
-    /// The chunks in flight, in ascending order of their numbers.
+    /// The chunks in flight.
     package internal(set) var open: [OpenChunk] = []
+    /// For each chunk that repeats children of another, the chunk that had them first.
+    private var originals: [UInt32: UInt32] = [:]
+    /// The children that fail without a request, by index.
+    var refused: [Int: ChildFault] = [:]
     /// The index of the next child to request or, at the end, to report.
     var next = 0
     private var index: BatchIndex
@@ -132,14 +136,15 @@ package struct OpenChunk: Hashable, Sendable {
     package enum Item: Hashable, Sendable {
         /// → unseen, done
         case waiting
+        /// Its owner did not know it, so it is looked up in the stores. → waiting, unseen
+        case missed
         /// Answered, but not yet visible in this node's registry. → done
         case unseen(ChildOutcome, Stamp)
         case done
     }
 
-    package var waitingPlaces: [UInt8] {
-        items.indices.filter { items[$0] == .waiting }.map { UInt8($0) }
-    }
+    package var waitingPlaces: [UInt8] { items.indices.filter { items[$0] == .waiting }.map { UInt8($0) } }
+    fileprivate var missedPlaces: [UInt8] { items.indices.filter { items[$0] == .missed }.map { UInt8($0) } }
 }
 
 // MARK: - Asking
@@ -157,29 +162,40 @@ extension AskedOperation {
     /// Where a strategy places a child; empty if none does.
     package func nodes(at index: Int) -> [NodeName] { placements.isEmpty ? [] : placements[index] }
 
-    package func index(chunk: UInt32, place: UInt8) -> Int { Int(chunk) * Limits.operationChunk + Int(place) }
+    package func index(chunk: UInt32, place: UInt8) -> Int {
+        Int(originals[chunk] ?? chunk) * Limits.operationChunk + Int(place)
+    }
 
     /// Opens the next chunk.
     ///
-    /// - Returns: the number of the chunk, and failures for duplicate ids.
-    package mutating func openChunk(retryAt: Instant) -> (number: UInt32, duplicates: [ChildAnswer]) {
+    /// - Returns: the number of the chunk, and the failures of duplicate ids and refused children.
+    package mutating func openChunk(retryAt: Instant) -> (number: UInt32, failures: [ChildAnswer]) {
         var chunk = OpenChunk(number: UInt32(next / Limits.operationChunk), retryAt: retryAt)
         let last = min(next + Limits.operationChunk, work.count)
-        var duplicates: [ChildAnswer] = []
+        var failures: [ChildAnswer] = []
         let work = work
         for place in next..<last {
-            let isAsked = isAskedFor(place)
-            let isFirst = isAsked && index.insert(place, id: { work.id(at: $0) })
-            chunk.items.append(isFirst ? .waiting : .done)
-            if isFirst { chunk.waiting += 1 }
-            if isAsked, !isFirst, !work.isUndo {
-                let answer = ChildAnswer(work.id(at: place), .failed(.duplicate), at: place)
-                if let settled = settle(answer, at: place) { duplicates.append(settled) }
+            let isFirst = isAskedFor(place) && index.insert(place, id: { work.id(at: $0) })
+            let fault = refused[place] ?? (isFirst ? nil : .duplicate)
+            chunk.items.append(fault == nil ? .waiting : .done)
+            if fault == nil { chunk.waiting += 1 }
+            if let fault, let settled = settle(ChildAnswer(work.id(at: place), .failed(fault), at: place), at: place) {
+                failures.append(settled)
             }
         }
         next = last
         if chunk.waiting > 0 { open.append(chunk) }
-        return (chunk.number, duplicates)
+        return (chunk.number, failures)
+    }
+
+    /// Ends a start that rolls back before any request, if one of its children is refused already.
+    mutating func rollBackIfRefused() {
+        guard work.rollsBack, case .start(_, let options) = work, options.hasInvalidChild || !refused.isEmpty else {
+            return
+        }
+        for (index, fault) in refused { kept[index] = .failed(fault) }
+        hasFailed = true
+        phase = .telling
     }
 
     /// Whether a request is sent for this child. A rollback skips the children whose start failed.
@@ -252,7 +268,7 @@ extension AskedOperation {
 // MARK: - Answers
 
 extension OpenChunk {
-    private func isWaiting(_ place: UInt8) -> Bool { Int(place) < items.count && items[Int(place)] == .waiting }
+    fileprivate func isWaiting(_ place: UInt8) -> Bool { Int(place) < items.count && items[Int(place)] == .waiting }
 
     package func stillWaiting(_ work: OperationRequest.Work) -> OperationRequest.Work {
         switch work {
@@ -316,5 +332,49 @@ extension AskedOperation {
         kept[index] = answer.outcome
         hasFailed = hasFailed || answer.outcome.isFailure
         return nil
+    }
+}
+
+// MARK: - Children that their owner did not know
+
+extension AskedOperation {
+    func isRepeated(_ chunk: UInt32) -> Bool { originals[chunk] != nil }
+
+    /// Moves these children to a new chunk. An owner gives the same answer to every request for one chunk.
+    mutating func split(missed places: [UInt8], from number: UInt32, retryAt: Instant) {
+        guard phase == .asking, let old = position(of: number) else { return }
+        var chunk = OpenChunk(
+            number: UInt32(work.count / Limits.operationChunk + 1 + originals.count), retryAt: retryAt)
+        chunk.items = Array(repeating: .done, count: open[old].items.count)
+        for place in places where open[old].isWaiting(place) {
+            open[old].items[Int(place)] = .done
+            chunk.items[Int(place)] = .missed
+            chunk.waiting += 1
+        }
+        guard chunk.waiting > 0 else { return }
+        originals[chunk.number] = originals[number] ?? number
+        open[old].waiting -= chunk.waiting
+        if open[old].waiting == 0 { open.remove(at: old) }
+        open.append(chunk)
+    }
+
+    func missed(in number: UInt32) -> [ChildID] {
+        (chunk(number)?.missedPlaces ?? []).map { id(chunk: number, place: $0) }
+    }
+
+    /// Makes the missed children of a chunk that are asleep due for a new request.
+    ///
+    /// - Returns: the places of the others, which do not exist.
+    mutating func resume(_ number: UInt32, with sleepers: [ChildID: Sleeper], at now: Instant) -> [UInt8] {
+        guard phase == .asking, let position = position(of: number) else { return [] }
+        take(sleepers)
+        open[position].retryAt = now
+        var unknown: [UInt8] = []
+        for place in open[position].missedPlaces {
+            let isAsleep = sleepers[id(chunk: number, place: place)] != nil
+            open[position].items[Int(place)] = isAsleep ? .waiting : .unseen(.failed(.unknown), .zero)
+            if !isAsleep { unknown.append(place) }
+        }
+        return unknown
     }
 }

@@ -15,6 +15,12 @@ public struct StartOptions: Hashable, Sendable {
     /// nodes set on the child itself.
     public var nodes: [ChildID: [NodeName]]
     package var isDeclared = false
+    /// Whether the start wakes sleepers. It needs no lookup, and waits for no other operation.
+    package var isWake = false
+    /// Whether the store may have sleepers, so that the children must be looked up first.
+    package var mayBeAsleep = false
+    /// Whether the caller's request had an invalid child, which was left out. With a rollback, no child starts.
+    package var hasInvalidChild = false
     /// Whether the children come from a caller's specification, before the stored one was read.
     package var isSpeculative = false
     /// The priority of the waiting calls, if only calls wait for the children.
@@ -60,8 +66,6 @@ public struct StopOptions: Hashable, Sendable {
     public var deadline: Duration
     /// The running methods (turns) on other nodes that wait for the stop.
     package var chain: [TurnID] = []
-    /// The children that are asleep, which the registry does not know, with the epochs of their stored states.
-    package var sleepers: [ChildID: Epoch] = [:]
     /// Whether the children's idempotency keys are handed to the outbox drainers, as when a process stops itself.
     package var leavesKeys = false
     /// Who asks for the stop, as a history names it.

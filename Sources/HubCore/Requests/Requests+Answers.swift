@@ -6,7 +6,8 @@
 // handled here.
 
 extension Requests {
-    /// Handles an owner's answers: queues them until they are visible here, or retries if the request was outdated.
+    /// Handles an owner's answers: queues them until they are visible here, or retries if the request was outdated or
+    /// the child may be asleep.
     mutating func answered(
         _ key: RequestID, _ chunk: UInt32, _ items: [ItemAnswer], from node: NodeName, _ hub: inout HubContext
     ) {
@@ -14,8 +15,11 @@ extension Requests {
         let number = key.sequence
         guard asked.read(number, { $0.key }) == key, var operation = asked.removeValue(forKey: number) else { return }
         var isOutdated = false
+        var missed: [UInt8] = []
         for item in items {
             switch item.result {
+            case .decided(let outcome, _) where hub.settings.registry.isRecorded && operation.mayHideSleeper(outcome):
+                missed.append(item.place)
             case .decided(let outcome, let stamp):
                 guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions),
                     operation.heard(outcome, stamp, chunk: chunk, place: item.place)
@@ -32,6 +36,7 @@ extension Requests {
                 if !operation.hasAsked(chunk, above: stamp) { isOutdated = true }
             }
         }
+        if !missed.isEmpty { lookUpAgain(missed, of: chunk, &operation, &hub) }
         asked[number] = operation
         if isOutdated { askAnew(number, chunk, &hub) }
     }
@@ -60,6 +65,7 @@ extension Requests {
             asked[number] = operation
             guard answers.didAny else { continue }
             hub.step.answer(number, answers.settled)
+            if !turns.isEmpty { for answer in answers.settled { endTurn(of: number, on: answer.child) } }
             progressed(number, &hub)
         }
         return true
@@ -161,6 +167,7 @@ extension Requests {
     /// Removes a finished operation. The end of a rollback lets the original operation report its results.
     private mutating func finish(_ number: UInt64, _ hub: inout HubContext) {
         guard let operation = asked.removeValue(forKey: number) else { return }
+        if case .stop = operation.work { endTurns(of: operation) }
         guard operation.work.isUndo else {
             hub.step.finish(number, isRolledBack: operation.isRolledBack)
             return
@@ -215,7 +222,8 @@ extension Requests {
 
     /// Handles an operation's deadline or retry timer.
     mutating func operationDue(_ number: UInt64, _ hub: inout HubContext) {
-        guard let deadline = asked.read(number, { $0.deadline }) else { return }
+        // The only timer of an operation that is being prepared is its deadline.
+        guard let deadline = asked.read(number, { $0.deadline }) else { return fail(number, .deadlinePassed, &hub) }
         if hub.now >= deadline { return deadlineReached(number, &hub) }
         guard isAsked(number, { $0.phase == .asking }), hub.acts else {
             hub.due.add(.operation(number), at: hub.now.advanced(by: Limits.operationRetry))
@@ -243,6 +251,10 @@ extension Requests {
 
     /// Fails the pending operations of a node that is about to exit, except the wakes that its last calls need.
     mutating func giveUpAll(_ hub: inout HubContext) {
+        for (number, preparation) in exchange(&preparing, with: [:]).sorted(by: { $0.key < $1.key }) {
+            endTurns(of: preparation.operation)
+            refuse(number, preparation.operation.work, .leaving, &hub)
+        }
         for number in asked.keys.sorted() {
             if let work = asked[number]?.work, !outlastsDrain(work, &hub) { giveUp(number, &hub) }
         }

@@ -2,7 +2,7 @@
 
 // The first half of an operation, such as a start or a stop, on the node that requests it. Its children are split into
 // chunks (``AskedOperation``). Each child is sent to its owner, and retried until the owner answers or the deadline
-// passes.
+// passes. `Requests+Preparing.swift` has what may come before.
 //
 // The owner of a start records the child in the registry and runs its initializer. It answers once enough members have
 // the entry (`Acknowledgements.swift`). `Requests+Answers.swift` passes that answer to the caller.
@@ -16,7 +16,7 @@ extension Requests {
         _ id: OperationID, _ work: AskedOperation.Work, deadline: Duration, chain: [TurnID] = [],
         _ hub: inout HubContext
     ) {
-        if asked.count >= Limits.operations || asked.keys.contains(id.number) {
+        if asked.count + preparing.count >= Limits.operations || asked.keys.contains(id.number) {
             return refuse(id.number, work, .overloaded, &hub)
         }
         if (hub.drain?.rejectsOperations == true && !outlastsDrain(work, &hub)) || hub.view?.status == .left {
@@ -27,7 +27,7 @@ extension Requests {
         var operation = AskedOperation(key: key, work: work, stamp: .zero, deadline: end)
         operation.chain = chain
         if case .start = work, hub.candidates.places { operation.phase = .unplaced }
-        begin(operation, &hub)
+        if needsPreparation(work, &hub) { prepare(operation, &hub) } else { begin(operation, &hub) }
     }
 
     /// Whether the operation goes on after this node has given up its children. The node still makes calls. A call
@@ -36,7 +36,7 @@ extension Requests {
         work.isSpeculative && !hub.candidates.isEmpty
     }
 
-    private func refuse(_ number: UInt64, _ work: AskedOperation.Work, _ fault: ChildFault, _ hub: inout HubContext) {
+    func refuse(_ number: UInt64, _ work: AskedOperation.Work, _ fault: ChildFault, _ hub: inout HubContext) {
         hub.step.answer(number, (0..<work.count).map { ChildAnswer(work.id(at: $0), .failed(fault), at: $0) })
         hub.step.finish(number, isRolledBack: false)
     }
@@ -44,6 +44,7 @@ extension Requests {
     /// Stores an operation, sets its deadline, and queues its first step.
     mutating func begin(_ operation: consuming AskedOperation, _ hub: inout HubContext) {
         let number = operation.key.sequence
+        operation.rollBackIfRefused()
         hub.due.add(.operation(number), at: operation.deadline)
         asked[number] = operation
         runnable.append(number)
@@ -57,14 +58,17 @@ extension Requests {
         }
     }
 
-    /// Runs the next step of one operation: reports its results, retries a chunk, asks the strategy, or sends a new
-    /// chunk.
+    /// Runs the next step of one operation: prepares it, reports its results, retries a chunk, asks the strategy, or
+    /// sends a new chunk.
     ///
     /// - Returns: whether an operation was queued.
     mutating func runOperation(queuedStarts: Int, _ hub: inout HubContext) -> Bool {
         guard let number = runnable.popFirst() else { return false }
         hub.budget -= 1
-        guard asked.keys.contains(number) else { return true }
+        guard asked.keys.contains(number) else {
+            sortChildren(number, &hub)
+            return true
+        }
         if isAsked(number, { $0.isEnding }) {
             reportFinalResults(number, &hub)
             return true
@@ -83,9 +87,9 @@ extension Requests {
         guard var operation = asked.removeValue(forKey: number) else { return true }
         operation.stamp = hub.registry.mint(at: hub.now)  // each chunk gets a current stamp
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
-        let (chunk, duplicates) = operation.openChunk(retryAt: retryAt)
+        let (chunk, refusals) = operation.openChunk(retryAt: retryAt)
         hub.budget -= operation.chunk(chunk)?.items.count ?? 0
-        hub.step.answer(number, duplicates)
+        hub.step.answer(number, refusals)
         request(&operation, chunk, &hub)
         hub.due.add(.operation(number), at: retryAt)
         if operation.hasMore { runnable.append(number) }
@@ -251,13 +255,17 @@ extension Requests {
 
     private mutating func askAgain(_ number: UInt64, _ chunk: UInt32, _ hub: inout HubContext) {
         guard var operation = asked.removeValue(forKey: number) else { return }
+        defer { asked[number] = operation }
+        if case let missed = operation.missed(in: chunk), !missed.isEmpty {
+            operation.setRetry(chunk, at: .distantFuture)  // The lookup's answer resumes it.
+            return hub.step.lookUp(operation.lookup(of: missed, chunk: chunk, at: hub.now))
+        }
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
         operation.setRetry(chunk, at: retryAt)
         for child in operation.unseenSleepers(in: chunk) { recheckAnswers(for: child) }
         hub.budget -= operation.chunk(chunk)?.items.count ?? 0
         request(&operation, chunk, &hub)
         hub.due.add(.operation(number), at: retryAt)
-        asked[number] = operation
     }
 
     /// Retries starts of these kinds now, because a member cannot run them and their owner has changed.

@@ -13,6 +13,8 @@ struct Searches: Equatable, Sendable {
         case caller(UInt64)
         /// A stop or a change that this node decides.
         case operation(ItemPlace)
+        /// The roll call of this node's stop with that number.
+        case stop(UInt64)
     }
 
     struct Search: Equatable, Sendable {

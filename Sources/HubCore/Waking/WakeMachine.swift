@@ -163,6 +163,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     package static func options(sleepers: [ChildID: Epoch]) -> StartOptions {
         // Concurrent callers on any node share one start.
         var options = StartOptions(existing: .keep)
+        options.isWake = true
         options.sleepers = sleepers
         return options
     }

@@ -171,6 +171,8 @@ extension HostedHub {
     }
 
     func start(_ children: [Child], _ options: StartOptions) {
+        var options = options
+        options.mayBeAsleep = copying.store != .none && world.plan.conditions.hubs.idle != nil
         let number = ask(.start(options), children.map(\.id), Time(options.deadline))
         // A kept child may have been started by another caller as one that stops itself.
         let mayBeKept = options.existing == .keep
@@ -327,6 +329,17 @@ extension HostedHub {
             complain(.rollback, "operation \(number) says \(isRolledBack ? "" : "not ")rolled back")
         }
         world.desiredEntries.finished(work, isRolledBack: isRolledBack, self)
+    }
+
+    /// Handles an operation that has ended before any owner was asked, and so has changed nothing.
+    func failed(operation number: UInt64) {
+        guard let work = operations.removeValue(forKey: number), work.answered == 0 else {
+            return complain(.operations, "fails operation \(number), which has been answered")
+        }
+        world.operationsEnded += 1
+        world.stops.ended(work.key, at: world.now)
+        world.desiredEntries.finished(work, isRolledBack: false, self)
+        if let goOn = work.goOn { later(.resumes { goOn($0, .failed(.deadlinePassed(accepted: false))) }, after: 0) }
     }
 
     /// Checks that an operation has ended, unless the process was paused.

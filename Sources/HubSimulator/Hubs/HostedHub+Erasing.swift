@@ -47,16 +47,8 @@ extension HostedHub {
 
     /// Stops a process, even a sleeping one. `goOn` gets the error's code, or `nil` on success.
     func stop(_ child: ChildID, leavesKeys: Bool, then goOn: @escaping (HostedHub, HubError.Code?) -> Void) {
-        let time = Duration.nanoseconds(HubConditions.longestDeadline)
-        readSystemState(of: child, by: now.advanced(by: time)) { hub, systemState, copy in
-            guard systemState != nil, !hub.isLeaving, !hub.isPartitioned else { return goOn(hub, .notStored) }
-            var options = StopOptions(deadline: time)
-            options.leavesKeys = leavesKeys
-            if hub.rows[child] == nil { options.sleepers[child] = copy?.epoch }
-            hub.requestStop(of: child, options)
-            hub.operations[hub.lastOperation]?.goOn = { hub, outcome in
-                goOn(hub, outcome == .failed(.unknown) ? .unknownProcess : outcome.isFailure ? .deadlineExceeded : nil)
-            }
+        requestStop(of: child, leavesKeys: leavesKeys) { hub, outcome in
+            goOn(hub, outcome == .failed(.unknown) ? .unknownProcess : outcome.isFailure ? .deadlineExceeded : nil)
         }
     }
 

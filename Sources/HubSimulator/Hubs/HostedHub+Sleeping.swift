@@ -144,8 +144,39 @@ extension HostedHub {
                 change(feedOf: child) { [now] in $0.readStoreAgain(at: now) }
             }
         case .ended(let child, _): routeChanged(of: child)
-        case .woken(let ticket, _): dueWakeEnded(ticket)
+        case .woken(let ticket, let fault):
+            guard let (lookup, sleepers) = operationWakes.removeValue(forKey: ticket) else {
+                return dueWakeEnded(ticket)
+            }
+            post(.lookedUp(lookup, fault.map { .failure(.lookupFailed(.startFailed, $0)) } ?? .success(sleepers)))
         }
+    }
+
+    /// Reads the stores for an operation, which asks through ``HubEffect/lookUp(_:)``.
+    func perform(_ lookup: SleeperLookup) {
+        if awaitsFormerMembers { return later(.resumes { $0.perform(lookup) }, after: Time(Limits.storeRetry)) }
+        var sleepers: [ChildID: Sleeper] = [:]
+        var unread = lookup.children.count
+        var hasFailed = false
+        for child in lookup.children {
+            readSystemState(of: child, by: now.advanced(by: lookup.time)) { hub, systemState, copy in
+                if let copy, let spec = copy.child { sleepers[child] = Sleeper(spec, epoch: copy.epoch) }
+                hasFailed = hasFailed || systemState == nil
+                unread -= 1
+                guard unread == 0 else { return }
+                if hasFailed { return hub.post(.lookedUp(lookup, .failure(.lookupFailed(.notStored, "unreachable")))) }
+                hub.answer(lookup, with: sleepers)
+            }
+        }
+    }
+
+    private func answer(_ lookup: SleeperLookup, with sleepers: [ChildID: Sleeper]) {
+        guard lookup.purpose == .wake, let sleeper = sleepers.values.first, let spec = sleeper.spec,
+            rows[spec.id] == nil
+        else { return post(.lookedUp(lookup, .success(sleepers))) }
+        lastWakeTicket += 1
+        operationWakes[lastWakeTicket] = (lookup, sleepers)
+        wakeInbox.append(.needed(spec, sleptUnder: sleeper.epoch, mayStayUnregistered: false, ticket: lastWakeTicket))
     }
 
     func searched(_ number: UInt64, _ result: SearchResult) {

@@ -7,7 +7,7 @@ internal import HubWire
 // records the stop. It then hands the undelivered messages of its outbox to its outbox drainer.
 //
 // `leavers` are the ids that stop themselves, and `victims` those that are also stopped from outside. `rows` is the
-// registry as this node sees it, and `isInformed` says whether that reflects the members' registries.
+// registry as this node sees it.
 
 extension HostedHub {
     func requestStopOrMove(_ deadline: Duration) {
@@ -19,20 +19,16 @@ extension HostedHub {
         requestStop(of: chance.pick(StopChecker.victims))
     }
 
-    /// Stops a process from outside. If it is not in the registry, first reads the epoch under which it sleeps.
+    /// Stops a process from outside, unless it neither runs nor can be asleep.
     func requestStop(of child: ChildID) {
-        guard isInformed, !isPartitioned, rows[child] != nil || world.plan.conditions.hubs.idle != nil else { return }
-        let options = StopOptions(deadline: .nanoseconds(HubConditions.longestDeadline))
-        guard rows[child] == nil else { return requestStop(of: child, options) }
-        readSystemState(of: child, by: now.advanced(by: options.deadline)) { hub, systemState, copy in
-            var options = options
-            options.sleepers[child] = copy?.epoch
-            if systemState != nil, !hub.isLeaving { hub.requestStop(of: child, options) }
-        }
+        if rows[child] != nil || world.plan.conditions.hubs.idle != nil { requestStop(of: child, leavesKeys: false) }
     }
 
-    func requestStop(of child: ChildID, _ options: StopOptions) {
+    func requestStop(of child: ChildID, leavesKeys: Bool, then goOn: ((HostedHub, ChildOutcome) -> Void)? = nil) {
+        var options = StopOptions(deadline: .nanoseconds(HubConditions.longestDeadline))
+        options.leavesKeys = leavesKeys
         stop([child], options)
+        operations[lastOperation]?.goOn = goOn
         if let key = operations[lastOperation]?.key { world.stops.asked(key, toStop: child, at: world.now) }
     }
 

@@ -97,6 +97,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var timerIndex = TimerIndex()
     /// The wakes for entries of the timer index that are under way, by their tickets.
     @exclusivity(unchecked) var dueWakes: [UInt64: (entry: TimerIndexEntry, began: Instant, members: [Member])] = [:]
+    /// What the wakes for operations report to the `HubMachine` when they have ended, by ticket.
+    @exclusivity(unchecked) var operationWakes: [UInt64: (SleeperLookup, [ChildID: Sleeper])] = [:]
     @exclusivity(unchecked) var lastWakeTicket: UInt64 = 0
     @exclusivity(unchecked) var jobs = SimulatedJobs()
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]
@@ -289,6 +291,8 @@ extension HostedHub {
         case .publish(let rows): publish(rows)
         case .answer(let operation, let answers): answered(operation.number, answers)
         case .finished(let operation, let isRolledBack): finished(operation.number, isRolledBack: isRolledBack)
+        case .failed(let operation, _): failed(operation: operation.number)
+        case .lookUp(let lookup): perform(lookup)
         case .ask(let action): asked(action)
         case .place(let question): later(.places(question), after: chance.within(1_000...(.milliseconds(20))))
         case .drained where isDraining && hasCopies:

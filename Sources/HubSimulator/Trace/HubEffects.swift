@@ -40,6 +40,9 @@ extension HubEffect: Described {
             )
         case .finished(let id, let isRolledBack):
             (.finished, "finished \(id.number)\(isRolledBack ? ", rolled back" : "")")
+        case .failed(let id, let fault): (.finished, "failed \(id.number): \(reflecting: fault)")
+        case .lookUp(let lookup):
+            (.ask, "look up for \(lookup.operation.number): \(lookup.children, limit: 8, each: { "\($0)" })")
         case .ask(let action): (.ask, "authority: \(action)")
         case .place(let question): (.place, "place \(question.children, limit: 8, each: { "\($0.id)" })")
         case .drained(let moved, let failed):

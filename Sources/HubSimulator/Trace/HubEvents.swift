@@ -37,6 +37,9 @@ extension HubEvent: Described {
             (.stopAsked, "stop \(isFinished ? "finished" : "unfinished"): \(instance)")
         case .searchAsked(let number, let child):
             (.searchAsked, "search \(number) for \(child?.rawValue ?? "a majority")")
+        case .lookedUp(let lookup, .success(let sleepers)):
+            (.searchAsked, "looked up for \(lookup.operation.number): \(sleepers.count) asleep")
+        case .lookedUp(let lookup, .failure): (.searchAsked, "the lookup for \(lookup.operation.number) has failed")
         case .recalled(let records, let members, _): (.recalled, records.line(knowing: members))
         case .timePassed: (.timePassed, "time passed")
         case .clockAdvances, .clockAdvanced: (.timePassed, "a test's clock advances")

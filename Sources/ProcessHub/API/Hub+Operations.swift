@@ -65,11 +65,7 @@ extension Hub {
     ///   ``HubError/Code/notStored`` or ``HubError/Code/deadlineExceeded`` at the deadline, and others.
     public func stop(_ id: ChildID, options: StopOptions = StopOptions()) async throws(HubError) {
         if let name = id.backfillName { return try await haltInsteadOfStop(backfill: name) }
-        try await whileItSleeps(id, within: options.deadline) { time throws(HubError) in
-            var options = options
-            options.deadline = time
-            _ = try await stop([id], options: options).result.get()
-        }
+        _ = try await stop([id], options: options).result.get()
     }
 
     /// Stops any number of children and returns immediately.
@@ -97,9 +93,7 @@ extension Hub {
     public func move(
         _ id: ChildID, to node: NodeName, deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
-        try await whileItSleeps(id, within: deadline) { time throws(HubError) in
-            try await runtime.move(id, to: node, deadline: time).outcome().check()
-        }
+        try await runtime.move(id, to: node, deadline: deadline).outcome().check()
     }
 
     /// Restarts a child now and waits until it runs. A failed child skips its backoff; a running instance ends first.
@@ -119,9 +113,7 @@ extension Hub {
         _ id: ChildID, fresh: Bool = false, deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
         do throws(HubError) {
-            try await whileItSleeps(id, within: deadline) { time throws(HubError) in
-                try await outcome(of: runtime.restart(id, isFresh: fresh, deadline: time)).check()
-            }
+            try await outcome(of: runtime.restart(id, isFresh: fresh, deadline: deadline)).check()
         } catch {
             guard error.code == .deadlineExceeded, error.outcome == .unknown else { throw error }
             // A restart is not recorded in the registry, so this node cannot tell whether the child's node accepted it.
@@ -143,27 +135,7 @@ extension Hub {
         _ id: ChildID, metadata: [String: MetadataValue]? = nil, tags: Set<String>? = nil,
         deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
-        try await whileItSleeps(id, within: deadline) { time throws(HubError) in
-            try await runtime.change(id, metadata: metadata, tags: tags, deadline: time).outcome().check()
-        }
-    }
-
-    /// Runs an operation, and retries it until the deadline if its child fell asleep (was passivated to the store)
-    /// before the operation arrived.
-    private func whileItSleeps(
-        _ id: ChildID, within time: Duration, _ operation: (Duration) async throws(HubError) -> Void
-    ) async throws(HubError) {
-        let end = Clock.elapsed().advanced(by: time)
-        while true {
-            do throws(HubError) {
-                return try await operation(Clock.elapsed().duration(to: end))
-            } catch {
-                // Retry only if time is left, and the child that was not found sleeps in the store.
-                guard error.code == .unknownProcess, Clock.elapsed() < end, runtime.storage?.hasSleepers == true,
-                    (try? await runtime.sleeping([id]))?.isEmpty == false
-                else { throw error }
-            }
-        }
+        try await runtime.change(id, metadata: metadata, tags: tags, deadline: deadline).outcome().check()
     }
 
     func outcome(of tracker: OperationTracker) async throws(HubError) -> OperationOutcome {

@@ -66,6 +66,19 @@ extension HubError {
         }
     }
 
+    init(_ fault: OperationFault, on node: NodeName) {
+        switch fault {
+        case .deadlinePassed:
+            self.init(.deadlineExceeded, "the deadline passed before the children were found", outcome: .notExecuted)
+        case .lookupFailed(let code, let message): self.init(code, message, outcome: .notExecuted)
+        case .noQuorum(let child): self.init(refused: .partitioned, "\(child)", outcome: .notExecuted)
+        case .noMajority(let doubt):
+            let advice = doubt == .silent ? ". If they are gone for good, replace them or reset the size" : ""
+            let why = "node \(node) may be cut off: a stop waits for \(doubt.awaited)\(advice)"
+            self.init(.partitioned, why, outcome: .notExecuted)
+        }
+    }
+
     private init(_ fault: StartFault, of child: ChildID, on node: NodeName) {
         switch fault {
         case .unknownKind:

@@ -39,6 +39,7 @@ final class HubEffectHandler: Sendable {
     /// The drain in progress on a node that keeps running.
     private let emptying = Mutex<Emptying?>(nil)
     private let hooks: HubHooks
+    let operations: PendingOperations
     let searches = OpenSearches()
     let spans: HubSpans?
     let durability: Durability
@@ -66,6 +67,7 @@ final class HubEffectHandler: Sendable {
         self.instances = instances
         self.logger = logger
         self.state = state
+        operations = PendingOperations(of: hub, instances) { state.post($0) }
         let sender = HubSender(hub, instances.calls, instances.carrier) { state.post($0) }
         let storage = configuration.store.map { HubStorage($0, of: hub, instances.calls, logger) }
         let callbacks = Durability.HubCallbacks(
@@ -139,15 +141,17 @@ final class HubEffectHandler: Sendable {
             shutDown.withLock { for order in orders where order.cause == .shutdown { $0.insert(order.instance.child) } }
             instances.stop(orders, for: owner)
         case .publish(let rows): publish(rows)
-        case .answer(let number, let answers): state.operation(number)?.answer(answers)
+        case .answer(let number, let answers): operations[number]?.answer(answers)
         case .record(let records):
             // Each node normally writes only its own entries. A joining node also writes those that it learns from the
             // members, because it did not find them in the store.
-            let writesAll = records.areForAll || state.hasOperations || !ready.isOpen
+            let writesAll = records.areForAll || !operations.isEmpty || !ready.isOpen
             let incarnation = instances.calls.incarnation
             storage?.record(records) { writesAll || $0.stamp.incarnation == incarnation }
             durability.recorded()
         case .finished(let number, let isRolledBack): finishOnceStored(number, isRolledBack: isRolledBack)
+        case .failed(let number, let fault): operations.take(number)?.fail(HubError(fault, on: calls.name))
+        case .lookUp(let lookup): operations.lookUp(lookup)
         case .ask(let action): authorityClient?.ask(action)
         case .place: break  // by `HubDistribution`
         case .drained(let moved, let failed):
@@ -173,7 +177,7 @@ final class HubEffectHandler: Sendable {
     /// Makes changes of the registry visible to calls and lookups, and tells the parts that follow them.
     private func publish(_ rows: [ReadRow]) {
         let news = hooks.news(in: rows) { calls.table.registryEntry(ProcessID(hub: hub, child: $0))?.hosts ?? [] }
-        durability.willPublish(rows, isAwaited: state.hasOperations)
+        durability.willPublish(rows, isAwaited: !operations.isEmpty)
         calls.sender.publish(rows, of: hub)
         durability.published(rows)
         systemStates.published(rows)
@@ -353,16 +357,13 @@ extension HubEffectHandler {
 // MARK: - Pending operations
 
 extension HubEffectHandler {
-    func add(_ tracker: OperationTracker, as number: OperationID) { state.add(tracker, as: number) }
-    func remove(_ number: OperationID) { _ = state.take(number) }
-    func refuse(_ number: OperationID, _ fault: HubError) { state.take(number)?.fail(fault) }
+    func refuse(_ number: OperationID, _ fault: HubError) { operations.take(number)?.fail(fault) }
     func post(_ event: HubEvent) { state.post(event) }
-    func takeOperations() -> [OperationTracker] { state.takeAll() }
 
     /// Completes an operation, after its records are persisted if the hub has a store.
     private func finishOnceStored(_ number: OperationID, isRolledBack: Bool) {
         guard let storage else { return finish(number, isRolledBack: isRolledBack) }
-        let children = state.operation(number)?.children ?? []
+        let children = operations[number]?.children ?? []
         // A stop's tombstone reaches the store's queue through the durability machine, so flush that first.
         durability.ask({ .flushAsked($0, awaitsEnded: false) }) { _ in
             storage.afterWrites(of: children) { fault in
@@ -374,38 +375,14 @@ extension HubEffectHandler {
     }
 
     private func finish(_ number: OperationID, isRolledBack: Bool) {
-        state.take(number)?.finish(isRolledBack: isRolledBack)
+        operations.take(number)?.finish(isRolledBack: isRolledBack)
     }
 }
 
-/// Holds the callback that posts events to the machine, and the pending operations.
+/// Holds the callback that posts events to the machine.
 private final class MachineLink: Sendable {
-    private struct State {
-        var post: (@Sendable (HubEvent) -> Void)?
-        var operations: [OperationID: OperationTracker] = [:]
-    }
+    private let callback = Mutex<(@Sendable (HubEvent) -> Void)?>(nil)
 
-    private let state = Mutex(State())
-
-    func bind(_ post: (@Sendable (HubEvent) -> Void)?) { state.withLock { $0.post = post } }
-    func post(_ event: HubEvent) { state.withLock { $0.post }?(event) }
-
-    func add(_ tracker: OperationTracker, as number: OperationID) {
-        state.withLock { $0.operations[number] = tracker }
-    }
-
-    var hasOperations: Bool { state.withLock { !$0.operations.isEmpty } }
-
-    func operation(_ number: OperationID) -> OperationTracker? { state.withLock { $0.operations[number] } }
-
-    func take(_ number: OperationID) -> OperationTracker? {
-        state.withLock { $0.operations.removeValue(forKey: number) }
-    }
-
-    func takeAll() -> [OperationTracker] {
-        state.withLock { state in
-            defer { state.operations = [:] }
-            return state.operations.sorted { $0.key < $1.key }.map(\.value)
-        }
-    }
+    func bind(_ post: (@Sendable (HubEvent) -> Void)?) { callback.withLock { $0 = post } }
+    func post(_ event: HubEvent) { callback.withLock { $0 }?(event) }
 }

@@ -53,21 +53,6 @@ extension HubRuntime {
         if case .unsure(let doubt) = await promise.value(), !isOver { throw HubError(unsureOf: "\(child)", doubt) }
     }
 
-    /// Returns once a majority of the members has answered, and throws otherwise. A stop erases the state in a shared
-    /// store for all nodes. A node that is cut off could thus erase changes that an instance on the other side has
-    /// acknowledged.
-    func confirmMajorityForStop() async throws(HubError) {
-        let promise = Promise<SearchResult>()
-        guard let number = handler.searches.add({ promise.fulfill($0) }) else { throw left() }
-        driver.postSoon(.searchAsked(number, nil))
-        guard case .unsure(let doubt) = await promise.value() else { return }
-        if isOver { throw left() }
-        let advice = doubt == .silent ? ". If they are gone for good, replace them or reset the size" : ""
-        throw HubError(
-            .partitioned, "node \(calls.name) may be cut off: a stop waits for \(doubt.awaited)\(advice)",
-            outcome: .notExecuted)
-    }
-
     /// Finds the stored events of a child that the read table lacks, for its subscribers. `done` may never be called,
     /// and the subscribers then retry.
     func lookUpEvents(of child: ChildID, done: @escaping @Sendable (Recovery) -> Void) {

@@ -194,7 +194,7 @@ extension HubRuntime {
             return .started(number, child, outcome.error(of: child))
         }
         let driver = wakes.driver
-        let tracker = OperationTracker(children.map(\.id)) { [admissions = calls.admissions] answers in
+        let tracker = start(children, options) { [admissions = calls.admissions] answers in
             // Count only refusals before the deadline as overload. After it, even an idle owner drops the wake.
             if let priority = options.priority, priority.isRefusable, Clock.elapsed() < priority.deadline {
                 for case let (owner, bottleneck)? in answers.map(\.outcome.refusedWake) {
@@ -203,11 +203,10 @@ extension HubRuntime {
             }
             driver.post(contentsOf: answers.map { event($0.child, .done($0.outcome)) })
         }
-        let operation = start(children, options, as: tracker)
         // The task ends when the starts succeed, fail or time out.
         Task.detached {
             do throws(HubError) {
-                driver.post(contentsOf: try await operation.outcome().children.map(event))
+                driver.post(contentsOf: try await tracker.outcome().children.map(event))
             } catch {
                 driver.post(contentsOf: tracker.children.map { .started(number, $0, error) })
             }
@@ -225,10 +224,14 @@ extension HubRuntime {
     @discardableResult
     func wake(_ child: ChildID) async throws(HubError) -> Bool {
         guard !isKnown(child), let sleeper = try await sleeping(child) else { return false }
+        try await wake(sleeper)
+        return isKnown(child)  // It may have been stopped meanwhile.
+    }
+
+    func wake(_ sleeper: SleepingChild) async throws(HubError) {
         for end in wakes.wake([sleeper], mayStayUnregistered: { _ in false }) {
             if let fault = await end.value() { throw fault }
         }
-        return isKnown(child)  // It may have been stopped meanwhile.
     }
 
     /// Starts sleeping children, and waits a while for them to run.
@@ -256,22 +259,6 @@ extension HubRuntime {
             if case .success(let sleeper) = result { found.append((child, sleeper)) }
         }
         return found
-    }
-
-    /// The children among `ids` that may sleep, because they have an idle time, whether they are awake or asleep.
-    func sleepers(among ids: [ChildID]) async throws -> [ChildID: Child] {
-        guard storage?.hasSleepers == true else { return [:] }
-        var sleepers = [ChildID: Child]()
-        var unknown = [ChildID]()
-        for id in ids where (try? id.validate()) != nil {
-            guard isKnown(id), let child = child(id) else {
-                unknown.append(id)
-                continue
-            }
-            if child.idle != nil { sleepers[id] = child }
-        }
-        for sleeper in try await sleeping(unknown) { sleepers[sleeper.child.id] = sleeper.child }
-        return sleepers
     }
 
     /// The sleeping children among `ids`, looked up in the stores with limited concurrency.

@@ -15,8 +15,6 @@ internal import Synchronization
 /// The hub is *informed* once it has synchronized its registry with the members.
 final class HubRuntime: NodeComponent {
     struct State {
-        /// Operations requested before the node was running.
-        var early: [Early] = []
         var view: MemberView?
         var hasBegun = false
         var hasAwaitedDeclared = false
@@ -34,13 +32,6 @@ final class HubRuntime: NodeComponent {
         var gaps: [ProcessKind: Int] = [:]
         /// Opens when a query has met such entities, which triggers a backfill.
         var gapsEncountered = Latch()
-    }
-
-    /// An operation that waits for the node to run.
-    struct Early {
-        let tracker: OperationTracker
-        let deadline: Instant
-        let event: @Sendable (Duration) -> HubEvent
     }
 
     let id: HubID
@@ -75,9 +66,8 @@ final class HubRuntime: NodeComponent {
     let wakes: Wakes
     let signingKey = Mutex(SigningKey.Cache())
 
-    let operationOrder = OperationOrder()
-
     var calls: CallDriver { instances.calls }
+    var operations: PendingOperations { handler.operations }
 
     /// - Parameter clock: the logical clock of an earlier hub with this id on this node.
     /// - Parameter distance: a multiplier for membership timeouts, for nodes that are far apart.
@@ -140,6 +130,7 @@ final class HubRuntime: NodeComponent {
         handler.fitness.bind { [weak self] in self?.state.withLock { $0.index = TimerIndex() } }
         recall?.bind { [weak self] in self?.adopt($0) }
         handler.votes?.bind { [weak self] in self?.adopt($0) }
+        operations.bind { [weak self] in self?.perform($0) }
         handler.bind { [driver] event in
             switch event {
             // Many processes wake and sleep at once, and each reports that from a task of its own.
@@ -213,11 +204,7 @@ extension HubRuntime {
 
     func begin() {
         if isOver { return }
-        let early = state.withLock { state in
-            defer { state.early = [] }
-            state.hasBegun = true
-            return state.early
-        }
+        state.withLock { $0.hasBegun = true }
         setup.start()
         describeKinds()
         durability.memory.start()
@@ -227,9 +214,7 @@ extension HubRuntime {
         authorityClient?.begin { [weak self] in
             self.map { .init(of: $0.calls.name, among: $0.members, hasQuorum: !$0.isPartitioned) }
         }
-        for one in early where one.tracker.markSent() {
-            driver.post(one.event(Clock.elapsed().duration(to: one.deadline)))
-        }
+        operations.begin()
         distribution.begin()
         ensureDeclared()
         watchTimers()
@@ -512,11 +497,8 @@ extension HubRuntime {
     }
 
     func end() {
-        let early = state.withLock { state in
-            defer { state.early = [] }
-            state.isOver = true
-            return state.early
-        }
+        state.withLock { $0.isOver = true }
+        operations.close()
         for task in state.withLock({ $0.hubTasks }) { task.cancelElsewhere() }
         handler.systemStates.end()
         calls.penalties.replace(with: RestoreStatus(), of: id)
@@ -530,9 +512,7 @@ extension HubRuntime {
         driver.stop()
         handler.unbind()
         handler.searches.end()
-        for one in early { one.tracker.fail(left()) }
-        let leaves = HubError(.nodeStopped, "node \(calls.name) left before the operation completed", outcome: .unknown)
-        for tracker in handler.takeOperations() { tracker.abandon(leaves) }
+        operations.end()
         handler.ready.open()
         hooks.end()
     }

@@ -17,7 +17,6 @@ final class OperationTracker: Sendable {
         /// How many children the machine was asked to stop, if some may await their own stop.
         var stopping = Int.max
         var timer: (id: TimerID, deadlines: Deadlines)?
-        var isSent = false
         var isRolledBack = false
         /// Why no child was tried.
         var fault: HubError?
@@ -35,31 +34,23 @@ final class OperationTracker: Sendable {
 
     /// In request order, including duplicates.
     let children: [ChildID]
-    private let state = Mutex(State())
+    private let state: Mutex<State>
     private let ended = Latch()
     private let onAnswer: (@Sendable ([ChildAnswer]) -> Void)?
 
-    init(_ children: [ChildID], onAnswer: (@Sendable ([ChildAnswer]) -> Void)? = nil) {
+    /// - Parameter refused: the children for which the machine is not asked, by their index in the request.
+    init(
+        _ children: [ChildID], refusing refused: [Int: ChildFailure] = [:],
+        onAnswer: (@Sendable ([ChildAnswer]) -> Void)? = nil
+    ) {
         self.children = children
         self.onAnswer = onAnswer
+        state = Mutex(State(refused: refused))
     }
 
-    /// Records the children that are refused before the machine is asked, by their index in the request.
-    func refuse(_ refused: [Int: ChildFailure]) { if !refused.isEmpty { state.withLock { $0.refused = refused } } }
-
-    var hasNoChildren: Bool { children.isEmpty }
+    var areAllRefused: Bool { state.withLock { $0.refused.count == children.count } }
 
     // MARK: Progress
-
-    /// Marks the operation as submitted to the machine.
-    ///
-    /// - Returns: `false` if it has already ended and must not be submitted.
-    func markSent() -> Bool {
-        state.withLock { state in
-            state.isSent = true
-            return !state.isOver
-        }
-    }
 
     /// Schedules an action, which is cancelled if the operation ends first.
     func arm(_ deadlines: Deadlines, at instant: Instant, _ action: @escaping @Sendable () -> Void) {
@@ -70,8 +61,6 @@ final class OperationTracker: Sendable {
         }
         if isOver { deadlines.cancel(timer) }
     }
-
-    var wasSent: Bool { state.withLock { $0.isSent } }
 
     func answer(_ answers: [ChildAnswer]) {
         onAnswer?(answers)

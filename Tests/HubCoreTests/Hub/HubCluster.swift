@@ -103,6 +103,14 @@ final class HubCluster {
     var idle: Set<ChildID> = []
     /// How long a node's probe of the shared store takes; `nil` if it gets no answer.
     var probeTime: (NodeName) -> Duration? = { _ in .milliseconds(2) }
+    /// The children that lookups find asleep in the store.
+    var stored: [ChildID: Sleeper] = [:]
+    var isStoreAway = false
+    /// How long after a lookup has read the store its answer arrives.
+    var lookupTime = Duration.milliseconds(1)
+    private(set) var lookups: [SleeperLookup] = []
+    /// The operations that ended before any owner was asked.
+    private(set) var failed: [UInt64: OperationFault] = [:]
     /// Instances that end only when the test says so.
     var lingering: Set<InstanceID> = []
     var now = Instant(nanoseconds: 0, wallMilliseconds: 1_700_000_000_000)
@@ -365,6 +373,8 @@ final class HubCluster {
         case .finished(let id, let isRolledBack):
             if finished[id.number] != nil { faults.append("\(id) finished twice") }
             finished[id.number] = isRolledBack
+        case .failed(let id, let fault): failed[id.number] = fault
+        case .lookUp(let lookup): answer(lookup, node)
         case .ask(let action): answer(action, node)
         case .place(let question):
             questions.append(question)
@@ -375,6 +385,17 @@ final class HubCluster {
         case .record(let records): node.record(records)
         case .tell(let note): tell(note, node)
         }
+    }
+
+    private func answer(_ lookup: SleeperLookup, _ node: Node) {
+        lookups.append(lookup)
+        let found = stored.filter { lookup.children.contains($0.key) }
+        if lookup.purpose == .wake, !isStoreAway, let spec = found.values.first?.spec {
+            start([spec], on: node.name, WakeMachine<String>.options(sleepers: found.mapValues(\.epoch)))
+        }
+        let event = HubEvent.lookedUp(
+            lookup, isStoreAway ? .failure(.lookupFailed(.notStored, "away")) : .success(found))
+        post(event, to: node.name, after: lookupTime.wholeNanoseconds)
     }
 
     private func stopInstances(_ orders: [StopOrder], _ node: Node) {

@@ -45,12 +45,13 @@ struct SleepingTests {
     @Test("a wake that read the store before a stop does not undo that stop")
     func lateWake() {
         let cluster = HubCluster()
+        cluster.settings.registry.isRecorded = true
         for name in Self.names { cluster.boot(name) }
         cluster.view(of: Self.names)
         let slept = Epoch(Stamp(time: 5, incarnation: Incarnation(rawValue: 1)))
-        var (stopping, waking) = (StopOptions(), StartOptions(existing: .keep))
-        (stopping.sleepers, waking.sleepers) = (["c": slept], ["c": slept])
-        let stop = cluster.stop(["c"], on: "a", stopping)
+        cluster.stored["c"] = Sleeper(epoch: slept)
+        let waking = WakeMachine<String>.options(sleepers: ["c": slept])
+        let stop = cluster.stop(["c"], on: "a")
         #expect(cluster.run(.seconds(5)) { cluster.answers[stop]?["c"]?.isFailure == false })
         let wake = cluster.start([Child(id: "c", kind: "ok")], on: "b", waking)
         cluster.run(.seconds(5))

@@ -14,7 +14,7 @@ struct StopMachineTests {
         (settings.savedKinds, settings.handovers, settings.kinds) = (
             ["cart"], ["cart"], ["cart", "ok", "hang", .drainer]
         )
-        settings.sharesStore = true
+        (settings.sharesStore, settings.registry.isRecorded) = (true, true)
         cluster = HubClusterTests().cluster(3, settings)
     }
 
@@ -135,10 +135,9 @@ struct StopMachineTests {
 
     @Test("many sleepers are stopped in turns, which leave their outbox drainers room to start", .needs(.fullRun))
     func sleepers() {
-        var options = StopOptions()
         let ids = (0..<1_000).map { ChildID("c\($0)") }
-        for id in ids { options.sleepers[id] = Epoch.none }
-        let stop = cluster.stop(ids, on: "a", options)
+        for id in ids { cluster.stored[id] = Sleeper(epoch: .none) }
+        let stop = cluster.stop(ids, on: "a")
         cluster.run(.milliseconds(100))
         #expect(cluster.live.allSatisfy { $0.savingStops.count == Limits.parallelStops })
         while !end().isEmpty {}

@@ -269,9 +269,8 @@ struct UnregisteredTests {
     func failsWithoutQuorum() {
         let (cluster, id) = cutOff()
         cluster.run(.seconds(6))
-        var options = StopOptions()
-        options.sleepers[id] = Epoch.none
-        let stop = cluster.stop([id], on: "a", options)
+        cluster.stored[id] = Sleeper(epoch: .none)
+        let stop = cluster.stop([id], on: "a")
         cluster.run(.seconds(1))
         #expect(HubCluster.stopped(cluster.answers[stop]?[id]))
         cluster.crashAll()

@@ -113,8 +113,7 @@ struct ResultTests {
     @Test("answers are matched by position, even if some children were refused or listed twice")
     func places() async throws {
         let refused = [1: ChildFailure("bad", HubError(.unknown, of: "bad"))]
-        let tracker = OperationTracker(["a", "bad", "b", "a"])
-        tracker.refuse(refused)
+        let tracker = OperationTracker(["a", "bad", "b", "a"], refusing: refused)
         tracker.answer([ChildAnswer("a", .failed(.duplicate), at: 2), ChildAnswer("b", .changed(holders: 1), at: 1)])
         tracker.answer([ChildAnswer("a", .changed(holders: 2), at: 0)])
         tracker.finish(isRolledBack: false)
