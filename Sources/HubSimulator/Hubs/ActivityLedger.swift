@@ -7,12 +7,12 @@ internal import HubCore
 /// one before it has left, and an attempt that has made progress must not use up a retry.
 ///
 /// The ``StopChecker`` checks that no call-back takes effect twice. Here a *call-back* is the call of the activity's
-/// answer method. A process is *mortal* if it may be stopped.
+/// answer method.
 struct ActivityLedger {
     struct Entry {
         let name: MethodName
         /// The process that requested the activity.
-        let maker: ChildID
+        let sender: ChildID
         /// The state in which it did so. The activity may begin only once that state is saved.
         let increment: CallChecker.State
         let madeAt: Time
@@ -88,19 +88,19 @@ struct ActivityLedger {
 
     mutating func begin(_ attempt: ActivityAttempt, _ key: Int, on hub: HostedHub) {
         if let entry = entries[key], let fault = fault(ofResuming: attempt, entry, in: hub.world) {
-            hub.complain(.lost, "activity \(key) of \(entry.maker) \(fault)")
+            hub.complain(.lost, "activity \(key) of \(entry.sender) \(fault)")
         }
         entries[key]?.attempts[attempt.stamp] = (attempt.number, [attempt.send.call.checkpoint])
         entries[key]?.begins += 1
         guard let entry = entries[key], entry.begins > entry.allowedBegins, hub.world.losesNothing else { return }
-        hub.complain(.twice, "activity \(key) of \(entry.maker) begins \(entry.begins) times")
+        hub.complain(.twice, "activity \(key) of \(entry.sender) begins \(entry.begins) times")
     }
 
     /// Checks the outcome of every activity. Call this once the cluster has settled.
     func check(on hub: HostedHub) {
         for (key, entry) in entries.sorted(by: { $0.key < $1.key }) {
             guard let fault = fault(of: key, entry, in: hub.world) else { continue }
-            hub.complain(.lost, "activity \(key) of \(entry.maker) \(fault)")
+            hub.complain(.lost, "activity \(key) of \(entry.sender) \(fault)")
         }
     }
 
@@ -118,7 +118,7 @@ struct ActivityLedger {
         }
         if answer?.starts(with: [0x82, 0]) == true, !entry.hasSucceeded { return "has a value that no attempt gave" }
         guard entry.madeAt + Self.timeout <= world.now, answer == nil else { return nil }
-        if entry.then != nil, !world.isMortal(entry.maker) { return "never calls back" }
+        if entry.then != nil, !world.mayBeStopped(entry.sender) { return "never calls back" }
         // A stop makes a dead letter of a call-back that is due.
         let isReported = letter != nil || entry.then.flatMap { world.stops.deadLetters[$0] } != nil
         return isReported || entry.hasSucceeded || entry.mayBeCancelled ? nil : "was neither done nor reported"

@@ -179,7 +179,7 @@ extension HostedHub {
         operations[number]?.isFleeting = Set(
             children.filter {
                 $0.restart != .permanent || $0.idle != nil || Behaviour($0.kind) == .exit || world.isNew($0.id)
-                    || world.isMortal($0.id) || (mayBeKept && !Behaviour($0.kind).isSteady)
+                    || world.mayBeStopped($0.id) || (mayBeKept && !Behaviour($0.kind).isSteady)
             }.map(\.id))
         post(.startAsked(OperationID(number), children, options))
     }
@@ -248,6 +248,7 @@ extension HostedHub {
                 wakeInbox.append(WakeEvent(answer.outcome, of: answer.child, in: wake) { "not started" })
             }
             if let goOn = work.goOn { later(.resumes { goOn($0, answer.outcome) }, after: 0) }
+            if answer.outcome == .failed(.unknown) { world.stops.checkUnknown(work.key, on: self) }
             checkRead(answer, work)
             checkUnread(answer, work)
             world.desiredEntries.answered(answer, work, self, registries)

@@ -7,7 +7,7 @@ internal import HubCore
 ///
 /// For each operation the checker records the *holders*: the hubs whose registries had the entry when the caller was
 /// answered. A child is checked only if nothing else can have changed it. An unanswered operation may still take effect
-/// within ``afterlife``. The S numbers name rules in `PROMISES.md`. `world.isCalm` means that all nodes have had time
+/// within ``longestInFlight``. The S numbers name rules in `PROMISES.md`. `world.isCalm` means that all nodes have had time
 /// to agree since the last fault, and `isOvertaken` that a start may have been dropped as older than a horizon.
 struct DesiredChecker {
     private var entries: [HubChild: Entry] = [:]
@@ -39,7 +39,7 @@ struct DesiredChecker {
     }
 
     /// How long a request may stay in flight.
-    static let afterlife: Time = .seconds(40)
+    static let longestInFlight: Time = .seconds(40)
 
     subscript(key: HubChild) -> Entry? { entries[key] }
 
@@ -125,7 +125,7 @@ struct DesiredChecker {
             }
             if isUnchanged { held.check(holders, hub, answer) }
         case .failed(.deadlinePassed), .failed(.leaving), .failed(.rolledBack):
-            loosen(&entry, work, until: now + Self.afterlife)
+            loosen(&entry, work, until: now + Self.longestInFlight)
             fall(&entry, work, hub)
         case .failed(.startFailed): fall(&entry, work, hub)
         case .failed: break
@@ -147,7 +147,7 @@ struct DesiredChecker {
     private func fall(_ entry: inout Entry, _ work: AskedWork, _ hub: HostedHub) {
         guard case .start = work.sort, !hub.world.isCalm || entry.looseStart >= work.askedAt else { return }
         entry.running = nil
-        entry.looseStop = hub.world.now + Self.afterlife
+        entry.looseStop = hub.world.now + Self.longestInFlight
     }
 
     mutating func finished(_ work: AskedWork, isRolledBack: Bool, _ hub: HostedHub) {
@@ -166,7 +166,7 @@ struct DesiredChecker {
             entry.pending -= 1
             entry.touched = hub.world.now
             if isLoose {
-                loosen(&entry, work, until: hub.world.now + Self.afterlife)
+                loosen(&entry, work, until: hub.world.now + Self.longestInFlight)
                 fall(&entry, work, hub)
             }
             entries[key] = entry
@@ -177,7 +177,7 @@ struct DesiredChecker {
     mutating func slept(_ child: ChildID, on hub: HostedHub) {
         let key = HubChild(hub: hub.id, child: child)
         entries[key]?.running = nil
-        entries[key]?.looseStop = hub.world.now + Self.afterlife
+        entries[key]?.looseStop = hub.world.now + Self.longestInFlight
         entries[key]?.touched = hub.world.now
     }
 

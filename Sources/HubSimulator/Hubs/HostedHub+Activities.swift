@@ -39,7 +39,7 @@ extension HostedHub {
         let name = storeChance.pick(ActivityLedger.terms.keys.sorted())
         let then = storeChance.below(3) > 0 ? world.calls.begin(child, of: self) : nil
         world.activities.entries[key] = ActivityLedger.Entry(
-            name: name, maker: child, increment: instance.state, madeAt: world.now, then: then)
+            name: name, sender: child, increment: instance.state, madeAt: world.now, then: then)
         world.note(call: key, self, "is an activity \(name) of state \(instance.state) of \(child)")
         change(schedulerOf: number) { scheduler in
             try? scheduler.send(

@@ -7,7 +7,7 @@ internal import HubWire
 // drainer. Sends that cannot be delivered go to the dead letters, a system process.
 //
 // A parameter `number` identifies an instance on this hub. Here a *call-back* is the call of a send's answer method.
-// `isMortal` says whether a process may be stopped, and `estate` is the saved system state of its drainer.
+// `estate` is the saved system state of a process's drainer.
 
 /// The system state of a stopped instance, whose sends go on from memory.
 struct SimulatedOrphan {
@@ -35,10 +35,11 @@ extension HostedHub {
         for _ in 0...storeChance.below(3) {
             let then = storeChance.below(3) == 0 ? world.calls.begin(child, of: self) : nil
             // Without its call-back, as after its sender's stop, a send that throws is repeated for a minute.
-            let isRefused = world.isRecommended && then != nil && !world.isMortal(child) && storeChance.below(3) == 0
+            let isRefused =
+                world.isRecommended && then != nil && !world.mayBeStopped(child) && storeChance.below(3) == 0
             let owed = isRefused ? beginIdleCall(receiver, isUndone: true) : world.calls.begin(receiver, of: self)
             var message = OnceChecker.PendingMessage(
-                hub: id, maker: child, increment: instance.state, receiver: receiver, madeAt: world.now)
+                hub: id, sender: child, increment: instance.state, receiver: receiver, madeAt: world.now)
             message.isGivenUp = isRefused
             world.once.add(message, as: owed)
             world.stops.sends.append((owed, then))
@@ -55,7 +56,7 @@ extension HostedHub {
 
     /// At random, makes the running method ask to stop its own process, as `context.stop()` does.
     func mayStop(_ number: UInt64) {
-        guard let instance = instances[number], case let child = instance.id.child, world.isMortal(child),
+        guard let instance = instances[number], case let child = instance.id.child, world.mayBeStopped(child),
             !child.isSystem, !world.isClosing,
             // Ids that begin with `e` are the ones meant to stop themselves.
             storeChance.below(child.begins(with: "e") ? (world.isRecommended ? 2 : 5) : 20) == 0

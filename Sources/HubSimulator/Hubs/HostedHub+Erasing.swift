@@ -24,7 +24,7 @@ extension HostedHub {
         guard isReady else { return }
         switch callChance.below(12) {
         case 0:
-            let child = callChance.pick(StopChecker.victims + StopChecker.leavers)
+            let child = callChance.pick(StopChecker.stoppedFromOutside + StopChecker.selfStopping)
             erase(child)
             for _ in 0..<callChance.below(8) {
                 let command = Errand.resumes { $0.call(child, withNewKey: $0.world.calls.begin(child, of: $0)) }

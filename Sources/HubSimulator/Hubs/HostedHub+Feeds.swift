@@ -8,7 +8,7 @@ internal import HubWire
 // the state that published it.
 //
 // Here a *feed* is such a subscription; no gateway takes part. `isInformed` says whether this node's lookups reflect
-// the members' registries, and `isMortal` whether a process may be stopped.
+// the members' registries.
 
 /// One subscription, with its only reader.
 struct SimulatedFeed {
@@ -123,7 +123,7 @@ extension HostedHub {
             case .ended:
                 world.coverage.reach(.systemState(.endedFeed))
                 let hasEnded = own.last.map { !world.losesNothing || self.hasEnded($0, of: child) } ?? true
-                if !world.isMortal(child) || !hasEnded { complain(.lost, "a reader of \(child) is told of a stop") }
+                if !world.mayBeStopped(child) || !hasEnded { complain(.lost, "a reader of \(child) is told of a stop") }
                 return false
             case .rewound(let cursor):
                 if world.losesNothing, !world.mayFork { complain(.lost, "\(child) has lost the event \(cursor)") }

@@ -7,8 +7,8 @@ internal import HubWire
 // user's code (initializer, body and `terminate`) is simulated by the delays and failures of a ``Behaviour``.
 //
 // `post(_:to:)` gives an event to an instance, and `tell` to the `DurabilityMachine`. An instance has a `stream` if its
-// states are copied. `calls.beginsAnew` tells the checker that a state may be lost. A *mortal* child may be stopped,
-// and a *new* one is one that both sides of a split may start.
+// states are copied. `calls.beginsAnew` tells the checker that a state may be lost. A *new* child is one
+// that both sides of a split may start.
 extension HostedHub {
     /// Gives an event to instance `number`, checks the transition, and performs the effects in order. An event that is
     /// posted during an effect only queues its own effects.
@@ -91,7 +91,7 @@ extension HostedHub {
         case .leave(let remains):
             giveBackClaims(of: number)
             endSnapshotStream(number, remains)
-            if world.isMortal(child) { leaveSystemState(of: number, remains) }
+            if world.mayBeStopped(child) { leaveSystemState(of: number, remains) }
             guard instance.life.isStopAsked, world.isNew(child) else { break }
             world.calls.givesUp(instance.state, of: child, on: self)
             world.desiredEntries.slept(child, on: self)
@@ -118,7 +118,7 @@ extension HostedHub {
         case .suspended: if instance.stream != nil { tell(.suspended(number)) }
         case .snapshot(let result, _): tell(.took(number, try? result.get(), changed: changed, isLast: false))
         case .stopping:
-            if !world.isMortal(child) { world.calls.beginsAnew(child, on: self) }
+            if !world.mayBeStopped(child) { world.calls.beginsAnew(child, on: self) }
             tell(.stopping(number))
         case .failing: tell(.failing(number, changed: changed))
         case .copyLast(let state): tell(.took(number, state, changed: changed, isLast: true))

@@ -267,7 +267,7 @@ extension HostedHub {
         if let seen = world.idleCalls[call]?.seen, !world.lives.dominates(instance.state, seen, of: child, in: world) {
             complain(.lost, "call \(call) to \(child) reads state \(instance.state), and \(seen) had answered (S4)")
         }
-        if world.isMortal(child) { return world.lives.answers(call, from: instance.state, of: child, on: self) }
+        if world.mayBeStopped(child) { return world.lives.answers(call, from: instance.state, of: child, on: self) }
         world.calls.answers(call, from: instance.state, on: self)
         if speculates { checkArguments(of: instance.order) }
     }

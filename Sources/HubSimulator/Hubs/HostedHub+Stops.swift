@@ -6,17 +6,16 @@ internal import HubWire
 // Simulates callers that stop processes, and the work of a stopping instance. The instance saves a last state that
 // records the stop. It then hands the undelivered messages of its outbox to its outbox drainer.
 //
-// `leavers` are the ids that stop themselves, and `victims` those that are also stopped from outside. `rows` is the
-// registry as this node sees it.
+// `rows` is the registry as this node sees it.
 
 extension HostedHub {
     func requestStopOrMove(_ deadline: Duration) {
         guard chance.below(3) > 0 else {
-            let child = chance.pick(StopChecker.leavers + StopChecker.victims)
+            let child = chance.pick(StopChecker.selfStopping + StopChecker.stoppedFromOutside)
             let target = nodeName(at: chance.index(below: world.plan.nodes))
             return move(chance.pick([child, child.drainer]), to: target, deadline: deadline)
         }
-        requestStop(of: chance.pick(StopChecker.victims))
+        requestStop(of: chance.pick(StopChecker.stoppedFromOutside))
     }
 
     /// Stops a process from outside, unless it neither runs nor can be asleep.
@@ -29,7 +28,9 @@ extension HostedHub {
         options.leavesKeys = leavesKeys
         stop([child], options)
         operations[lastOperation]?.goOn = goOn
-        if let key = operations[lastOperation]?.key { world.stops.asked(key, toStop: child, at: world.now) }
+        guard let key = operations[lastOperation]?.key else { return }
+        let stored = storedProcess(child)
+        world.stops.asked(key, toStop: child, stored: stored, at: world.now)
     }
 
     /// Returns the last state of instance `number`, marked as stopped, or at times a simulated failure. With

@@ -216,7 +216,7 @@ extension HostedHub {
         guard let child = instances[number]?.id.child, let state = instances[number]?.state else { return }
         let owed = world.calls.begin(receiver, of: self)
         let message = OnceChecker.PendingMessage(
-            hub: id, maker: child, increment: state, receiver: receiver, madeAt: world.now)
+            hub: id, sender: child, increment: state, receiver: receiver, madeAt: world.now)
         world.once.add(message, as: owed)
         let kept = SavedCall("owed", CallChecker.bytes(of: owed))
         let due = wall + (delay ?? storeChance.within(0...(.seconds(6))))

@@ -293,7 +293,7 @@ extension HostedHub {
         let receiver = storeChance.below(2) == 0 ? child : storeChance.pick(TransactionChecker.accounts)
         let owed = world.calls.begin(receiver, of: self)
         let message = OnceChecker.PendingMessage(
-            hub: id, maker: child, increment: state, receiver: receiver, madeAt: world.now)
+            hub: id, sender: child, increment: state, receiver: receiver, madeAt: world.now)
         world.once.add(message, as: owed)
         let kept = SavedCall("owed", CallChecker.bytes(of: owed))
         if receiver == child {

@@ -21,7 +21,7 @@ struct IdleCall {
 extension HubWorld {
     static let entities: [ChildID] =
         [("c", 6), ("e", 12), ("x", 8), ("b", 2)].flatMap { sort, count in (0..<count).map { ChildID("\(sort)\($0)") } }
-        + StopChecker.victims
+        + StopChecker.stoppedFromOutside
 
     func someEntity(_ chance: inout SeededGenerator) -> ChildID { chance.pick(Self.entities) }
 

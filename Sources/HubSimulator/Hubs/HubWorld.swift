@@ -227,7 +227,9 @@ final class HubWorld {
         }
         if isRecommended { return someEntity(&chance) }
         if plan.profile == .splits, chance.below(3) == 0 { return newChild(back: Time(chance.below(6))) }
-        if hasStops, chance.below(3) > 0 { return chance.pick(StopChecker.leavers + StopChecker.victims) }
+        if hasStops, chance.below(3) > 0 {
+            return chance.pick(StopChecker.selfStopping + StopChecker.stoppedFromOutside)
+        }
         if plan.profile == .overlaps, chance.below(2) == 0 {
             return ChildID("o\(now / .milliseconds(700) - Time(chance.below(3)))")
         }
@@ -242,8 +244,8 @@ final class HubWorld {
     /// Whether the id is from ``newChild(back:)``. Such a child may stop itself.
     func isNew(_ child: ChildID) -> Bool { plan.profile == .splits && child.rawValue.utf8.first == UInt8(ascii: "n") }
 
-    /// Whether the id may have one history after another, which the ``LifeChecker`` follows.
-    func isMortal(_ child: ChildID) -> Bool { hasStops && child.rawValue.utf8.first != UInt8(ascii: "c") }
+    /// Whether the process may be stopped. Its id can then have one history after another: see ``LifeChecker``.
+    func mayBeStopped(_ child: ChildID) -> Bool { hasStops && child.rawValue.utf8.first != UInt8(ascii: "c") }
 
     func isDroppedAnywhere(_ child: ChildID, _ id: HubID) -> Bool {
         forgetsSoon && hubs(of: id).contains { $0.hooks.dropped.contains(child) }

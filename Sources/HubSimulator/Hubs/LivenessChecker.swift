@@ -185,7 +185,7 @@ extension HubWorld {
             open.append(send)
             guard let fault = liveness?.waits(since: message.madeAt, at: now) else { continue }
             hub.complain(
-                .overdue, "send \(send.call) from \(message.maker) to \(message.receiver) \(state): it \(fault)")
+                .overdue, "send \(send.call) from \(message.sender) to \(message.receiver) \(state): it \(fault)")
         }
         liveness?.openSends = open
     }

@@ -8,10 +8,10 @@ internal import HubCore
 /// All three are calls of the ``CallChecker``, in which a process's state is a chain of numbered *increments*. Where
 /// histories may fork, nothing is promised.
 struct OnceChecker {
-    /// A timer or a send. It must be executed if and only if its maker's surviving history includes `increment`.
+    /// A timer or a send. It must be executed if and only if its sender's surviving history includes `increment`.
     struct PendingMessage {
         let hub: HubID
-        let maker: ChildID
+        let sender: ChildID
         let increment: CallChecker.State
         let receiver: ChildID
         let madeAt: Time
@@ -20,11 +20,11 @@ struct OnceChecker {
 
     /// A sender and a receiver, between which sends keep their order.
     private struct Lane: Hashable {
-        let maker: HubChild
+        let sender: HubChild
         let receiver: ChildID
 
         init(_ message: PendingMessage) {
-            maker = HubChild(hub: message.hub, child: message.maker); receiver = message.receiver
+            sender = HubChild(hub: message.hub, child: message.sender); receiver = message.receiver
         }
     }
 
@@ -42,7 +42,7 @@ struct OnceChecker {
 
     mutating func add(_ message: PendingMessage, as call: Int) {
         pendingMessages[call] = message
-        if message.maker != message.receiver { lanes[Lane(message), default: []].append(call) }
+        if message.sender != message.receiver { lanes[Lane(message), default: []].append(call) }
     }
 
     mutating func giveUp(_ call: Int) { pendingMessages[call]?.isGivenUp = true }
@@ -58,10 +58,10 @@ struct OnceChecker {
         guard isSend, let message = pendingMessages[call] else { return }
         // A state that lacks an answered call can never answer, which the ``CallChecker`` checks.
         if calls.isOutdated(state, of: message.receiver, on: hub) { return }
-        let isMortal = hub.world.isMortal(message.receiver)
+        let mayBeStopped = hub.world.mayBeStopped(message.receiver)
         for earlier in lanes[Lane(message)] ?? [] where earlier < call {
             // A receiver that stops may have got it in an earlier life.
-            guard !(isMortal ? calls.wasExecuted(earlier) : calls.has(state, executed: earlier)),
+            guard !(mayBeStopped ? calls.wasExecuted(earlier) : calls.has(state, executed: earlier)),
                 let other = pendingMessages[earlier], !other.isGivenUp,
                 calls.contains(message.increment, other.increment)
             else { continue }
@@ -77,16 +77,16 @@ struct OnceChecker {
         let now = hub.world.now
         for (call, message) in pendingMessages.sorted(by: { $0.key < $1.key })
         where message.hub == hub.id && !message.isGivenUp {
-            guard let maker = states[message.maker], let receiver = states[message.receiver] else { continue }
-            let isOwed = calls.contains(maker, message.increment)
+            guard let sender = states[message.sender], let receiver = states[message.receiver] else { continue }
+            let isOwed = calls.contains(sender, message.increment)
             let isDone = calls.has(receiver, executed: call)
             // A merge keeps the timers and sends of both states.
-            if isDone, !isOwed, calls.keeps(maker, message.increment) { continue }
+            if isDone, !isOwed, calls.keeps(sender, message.increment) { continue }
             // A message that ran although its cause was lost is wrong at once. One that has not run is wrong after the
             // timeout.
             if isOwed != isDone, isDone || (message.madeAt + Self.timeout <= now && !late.contains(call)) {
                 let words = isOwed ? "is owed and was never executed" : "was executed, and its cause is undone"
-                return hub.complain(.lost, "call \(call) from \(message.maker) to \(message.receiver) \(words)")
+                return hub.complain(.lost, "call \(call) from \(message.sender) to \(message.receiver) \(words)")
             }
         }
     }

@@ -130,7 +130,7 @@ struct HubInspection {
             guard all.allSatisfy({ $0.rows[child] == nil }) else { return nil }
             let choice = StateChoice(among: hubs.stores.all(of: id).compactMap { $0.state(of: child, at: 0) })
             guard choice.losers.isEmpty else { return nil }
-            return choice.winner.map { CallChecker.state(of: $0.state) } ?? (hubs.isMortal(child) ? 0 : nil)
+            return choice.winner.map { CallChecker.state(of: $0.state) } ?? (hubs.mayBeStopped(child) ? 0 : nil)
         }
         guard let systemState = instance.systemState?.writer.scheduler.state else { return nil }
         // While callers go on, a process may be too busy for them, or their receiver may have just begun.
