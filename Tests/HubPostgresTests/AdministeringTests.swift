@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 #if Postgres
+    import Distributed
     import HubCore
     import HubTesting
     import ProcessHub
@@ -9,6 +10,12 @@
     import Testing
 
     @testable import HubPostgres
+
+    distributed actor Manuscript: Entity {
+        var state = ""
+
+        distributed func add(_ count: Int) { state += String(repeating: "x", count: count) }
+    }
 
     // What administrators do to the hub's tables.
     extension PostgresTests {
@@ -88,6 +95,37 @@
                 let left = "begin; truncate \(tables); select count(*) from process_hub_entries"
                 #expect(try await database.execute(left) == "0")
             }
+        }
+
+        @Test("the last saves of entities with differences make the server compile no trigger", .live)
+        func triggerAtShutdown() async throws {
+            let database = try await TestDatabase()
+            try await database.execute(
+                """
+                \(SchemaScript.text())
+                alter database \(database.name) set jit = on;
+                create table compiled (is_compiled boolean);
+                create function audit() returns trigger language plpgsql as $$ begin
+                    insert into compiled
+                    select current_setting('jit')::boolean and not current_setting('enable_seqscan')::boolean;
+                    return null;
+                end $$;
+                create trigger audit after insert or update or delete on process_hub_records
+                for each row execute function audit()
+                """)
+            let chunks = "select count(*) from process_hub_records where position('journal' in hub) > 0"
+            try await withTestCluster(nodes: 1) { [address = database.address] in
+                ($0.processes, $0.store) = ([Manuscript.self], .postgres(address))
+            } body: { cluster in
+                try await eventually { cluster.hub.isFullyDeployed }
+                for key in ["a", "b", "c"] {
+                    for count in [30_000, 1, 1, 1, 1, 1, 1] { try await cluster.hub[Manuscript.self, key].add(count) }
+                }
+                #expect(try await database.execute(chunks) == "3")
+                try await cluster.restartAll()
+                #expect(try await database.execute(chunks) == "0")
+            }
+            #expect(try await database.execute("select bool_or(is_compiled) from compiled") == "f")
         }
 
         @Test("a node whose role may not make or revise the tables refuses to start", .live, arguments: [nil, 2, 7])

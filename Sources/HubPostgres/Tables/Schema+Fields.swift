@@ -116,10 +116,7 @@ extension Schema {
         end $$;
         """
 
-    static let readSettings = """
-        set lock_timeout = '10s' set enable_seqscan = off set enable_bitmapscan = off set jit = off
-        set plan_cache_mode = force_generic_plan
-        """
+    static let readSettings = "set lock_timeout = '10s' set enable_bitmapscan = off \(keptPlans)"
 
     /// The entries in the range whose states pass all tests. A state's row is read only if `_joins`.
     private static let matches = """

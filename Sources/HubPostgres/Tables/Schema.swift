@@ -103,7 +103,7 @@ enum Schema {
         create or replace function process_hub_list(
             _cluster bytea, _hub bytea, _part bytea, _last bytea, _count bigint, _bytes bigint)
         returns table (_child bytea, _version bytea, _value bytea) language plpgsql
-        set lock_timeout = '10s' set enable_seqscan = off as $$ begin
+        set lock_timeout = '10s' set enable_seqscan = off set jit = off as $$ begin
             return query select child, version, value from (
                 select *, sum(length(value)) over (order by child rows unbounded preceding) - length(value) as earlier
                 from (
@@ -139,7 +139,10 @@ enum Schema {
 
     /// Forces cached plans, which must suit tables that have grown. Otherwise the server replans most statements for a
     /// few keys, which costs as much as running them.
-    static let keptPlans = "set enable_seqscan = off set plan_cache_mode = force_generic_plan"
+    ///
+    /// A scan that cannot be avoided, as in an administrator's trigger, then looks so costly that the server would
+    /// compile it for each row. That takes some 25 ms, so `jit` is off.
+    static let keptPlans = "set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan"
 
     /// Returns the records that a write was asked to read: a save reads its fence, and a wake its state. The rows stay
     /// locked until the commit, or else a successor could fence and read between a save's check of the fence and its
