@@ -56,7 +56,7 @@ package struct HubSetup: Sendable {
     package var storeWritesInOrder = false
     package var hasAuthority = false
     package var allowsTransactions = false
-    package var savesDifferences = false
+    package var savesDifferences = true
     package var minimumMembers = 1
     package var formerMembersTime = Limits.formerMembersTime
     package var stopRetention = Limits.tombstoneLifetime

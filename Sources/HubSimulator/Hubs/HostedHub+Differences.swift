@@ -38,13 +38,15 @@ extension HandedState {
 }
 
 extension HostedHub {
+    var hasLargeStates: Bool { world.plan.conditions.hubs.hasLargeStates }
+
     /// Takes a snapshot for a save, a move or the instance's end.
     func takeState(of number: UInt64) -> HandedState? {
         let isLast = instances[number]?.life.isHandingOver == true
         if isLast, world.meddler?.differenceBug != .keepsAtEnd { change(schedulerOf: number) { $0.endDifferences() } }
         guard let state = instances[number]?.snapshot(at: now) else { return nil }
         guard instances[number]?.systemState?.isJournaled == false else { return state }
-        if copying.savesDifferences, state.run != nil { world.coverage.reach(.systemState(.difference)) }
+        if hasLargeStates, state.run != nil { world.coverage.reach(.systemState(.difference)) }
         if isLast, (try? FramedStateContents(state))?.needsCompaction(isJournaled: false, hasSecrets: false) == true {
             complain(.erased, "the last state of instance \(number) has differences, or other removed data")
         }
@@ -56,7 +58,7 @@ extension HostedHub {
 
     /// Checks the store for an instance that falls asleep without a last save.
     func checkHasNoDifferences(_ instance: InstanceID) {
-        guard copying.savesDifferences, let stored = store.state(of: instance.child, at: 0),
+        guard hasLargeStates, let stored = store.state(of: instance.child, at: 0),
             stored.epoch == instance.epoch, stored.state.run != nil
         else { return }
         complain(.erased, "\(instance.child) falls asleep with differences")
@@ -65,7 +67,7 @@ extension HostedHub {
 
 extension HubWorld {
     func auditDifferences(on hub: HostedHub) {
-        guard hub.copying.savesDifferences else { return }
+        guard hub.hasLargeStates else { return }
         var runs: [[UInt8]: Time] = [:]
         for child in hub.store.states.keys.sorted() {
             guard let run = hub.store.state(of: child, at: 0)?.state.run else { continue }

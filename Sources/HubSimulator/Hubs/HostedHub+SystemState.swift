@@ -17,6 +17,7 @@ struct SimulatedSystemState {
     var wake: Instant?
     let isJournaled: Bool
     /// Whether its state is a ``LargeState``.
+    let isLarge: Bool
     let savesDifferences: Bool
     var history: SimulatedHistory?
     var waitingTimers: [TurnID: SavedTimer] = [:]
@@ -32,7 +33,7 @@ struct SimulatedSystemState {
     }
 
     mutating func snapshot(of state: [UInt8], with mailbox: MailboxCopy, at now: Instant) -> HandedState? {
-        let bytes = savesDifferences ? LargeState.bytes(of: CallChecker.state(in: state)) : state
+        let bytes = isLarge ? LargeState.bytes(of: CallChecker.state(in: state)) : state
         let wall = Int64(clamping: now.wallMilliseconds) * 1_000_000
         let terms = FramedStateWriter.RunTerms(secrets: [], savesDifferences: savesDifferences, at: wall)
         var handed =
@@ -94,8 +95,8 @@ extension HostedHub {
         let least = world.isRecommended ? Limits.leastJournalBytes : 12 << 10
         return SimulatedSystemState(
             writer: FramedStateWriter(scheduler, isJournaled: isJournaled, leastJournalBytes: least),
-            isJournaled: isJournaled, savesDifferences: copying.savesDifferences && !isJournaled && !child.id.isSystem,
-            history: makeHistory(of: child.id))
+            isJournaled: isJournaled, isLarge: hasLargeStates && !isJournaled && !child.id.isSystem,
+            savesDifferences: copying.savesDifferences, history: makeHistory(of: child.id))
     }
 
     /// Applies `body` to the scheduler of an instance or an orphan. Returns `nil` if there is none.

@@ -34,7 +34,7 @@ enum ConditionsMaker {
             if Profile.defaults.base(of: seed) == .defaults { conditions.hubs.losesDisks = false }
         }
         if profile == .differences {
-            conditions.hubs.setup.savesDifferences = true
+            conditions.hubs.hasLargeStates = true
             conditions.hubs.setup.allowsTransactions = seed % 3 == 1
             conditions.hubs.hasErasures = seed % 3 == 2
         }

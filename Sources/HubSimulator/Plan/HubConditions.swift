@@ -46,6 +46,8 @@ package struct HubConditions: Hashable, Sendable {
     package var turnTime: Time?
     package var hasActivities = false
     package var hasLoadSpikes = false
+    /// Whether states are large enough to be saved as differences.
+    package var hasLargeStates = false
     package var hasErasures = false
     /// Whether entities move to the nodes that have a new method, as during a deploy.
     package var hasReleases = false

@@ -55,8 +55,15 @@ public struct HubConfiguration: Sendable {
     /// first transaction. Such a hub is backed up with its database. See <doc:Transactions>.
     public var allowsTransactions = false
     /// Whether an awake entity with a large state saves only what has changed. That needs a shared store, and no
-    /// replicas. It is off by default, because ProcessHub 1.5 cannot read such a state. See <doc:LargeState>.
-    public var savesDifferences = false
+    /// replicas. See <doc:LargeState>.
+    ///
+    /// It is on by default with PostgreSQL and with a test's shared store. Other stores may limit the size of a record.
+    /// Differences let a state grow past that limit unnoticed, and it could then never be written whole again.
+    public var savesDifferences: Bool {
+        get { choiceOfDifferences ?? (store is any Committing && store?.isShared == true) }
+        set { choiceOfDifferences = newValue }
+    }
+    private var choiceOfDifferences: Bool?
     /// How long a missing node has to return before the others replace its directory's copies. After a full restart,
     /// supervised processes wait as long for the former members. A shared store needs neither wait.
     public var formerMembersTime: Duration = .seconds(30)

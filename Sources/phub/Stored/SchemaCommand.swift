@@ -9,7 +9,7 @@ struct SchemaCommand: ParsableCommand {
         commandName: "schema", abstract: "Prints the SQL that creates or revises the hub's tables in PostgreSQL.",
         discussion: """
             Run it as the owner of the tables, with the search_path of the nodes: \
-            phub schema | psql -v ON_ERROR_STOP=1 ADDRESS. It does only what is missing, in one transaction.
+            phub schema | psql -v ON_ERROR_STOP=1 ADDRESS. It is one transaction, and safe to repeat.
             """)
 
     @Flag(help: "For a subscriber of logical replication: revises its tables, and writes no row.")

@@ -25,6 +25,24 @@ private distributed actor Forum: Entity {
     }
 }
 
+private struct OwnStore: HubStore {
+    let base: MemoryStore
+
+    var isShared: Bool { true }
+
+    func write(_ records: [StoredRecord]) -> Set<StoredRecord.Key> { base.write(records) }
+    func delete(_ records: [StoredRecord]) -> Bool { base.delete(records) }
+    func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] { base.read(keys) }
+
+    func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        base.children(of: hub, after: last, limit: limit)
+    }
+
+    func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        base.states(of: hub, after: last, limit: limit)
+    }
+}
+
 /// A cluster with one large forum, from which a marker was removed.
 private struct Stage {
     static let marker = "<marker>"
@@ -37,7 +55,7 @@ private struct Stage {
         let store = MemoryStore()
         try await withTestCluster(nodes: 2) {
             ($0.processes, $0.store) = ([Forum.self], store)
-            ($0.savesDifferences, $0.allowsTransactions) = (true, transacts)
+            $0.allowsTransactions = transacts
         } body: { cluster in
             let stage = Stage(cluster: cluster, store: store)
             try await eventually { try cluster.nodes.allSatisfy { try cluster.hub(on: $0).isFullyDeployed } }
@@ -65,6 +83,23 @@ private struct Stage {
 
 @Suite("An entity that saves differences", .live)
 struct SavedDifferenceTests {
+    @Test(
+        "a store that may limit its records gets differences only on request, and any store none if they are off",
+        arguments: [(true, nil), (true, true), (false, false)] as [(Bool, Bool?)])
+    func choice(isOwnStore: Bool, choice: Bool?) async throws {
+        let store = MemoryStore()
+        try await withTestCluster(nodes: 1) {
+            ($0.processes, $0.store) = ([Forum.self], isOwnStore ? OwnStore(base: store) : store)
+            if let choice { $0.savesDifferences = choice }
+        } body: { cluster in
+            let stage = Stage(cluster: cluster, store: store)
+            try await eventually { cluster.hub.isFullyDeployed }
+            try await stage.forum.post(String(repeating: "x", count: 20_000))
+            for number in 1...8 { try await stage.forum.post("\(number)") }
+            #expect(try await stage.withDifferences() == (choice == true ? 1 : 0))
+        }
+    }
+
     @Test("removed data leaves the store when the entity sleeps")
     func sleep() async throws {
         try await Stage.run { stage in
@@ -152,7 +187,7 @@ struct SavedDifferenceTests {
     func everySave() async throws {
         try await withCrashAtEverySave {
             try await withTestCluster(nodes: 2, store: .shared) {
-                ($0.processes, $0.savesDifferences) = ([Forum.self], true)
+                $0.processes = [Forum.self]
             } body: { cluster in
                 let forum = cluster.hub[Forum.self, "a"]
                 for number in 1...6 {

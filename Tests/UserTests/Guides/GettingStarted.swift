@@ -26,7 +26,6 @@ enum GettingStartedGuide {
         // Doc: GettingStarted.md
         @Sendable func configure(_ configuration: inout HubConfiguration) {
             configuration.processes = [Account.self, Notebook.self, Cart.self]
-            configuration.savesDifferences = true
         }
 
         await HubNodeCommand.main("shop", release: "1", directory: ".data", storeVariable: "DATABASE_URL", configure) {

@@ -11,7 +11,7 @@ enum LargeStateGuide {
 
     static func configure(_ configuration: inout HubConfiguration) {
         // Doc: LargeState.md
-        configuration.savesDifferences = true
+        configuration.savesDifferences = false
         // Doc: end
     }
 

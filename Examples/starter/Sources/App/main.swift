@@ -5,7 +5,6 @@ import ProcessHub
 
 @Sendable func configure(_ configuration: inout HubConfiguration) {
     configuration.processes = [Account.self, Notebook.self]
-    configuration.savesDifferences = true
 }
 
 await HubNodeCommand.main("starter", release: "1", directory: ".data", storeVariable: "DATABASE_URL", configure) {
