@@ -911,7 +911,6 @@ paths:
                       properties:
                         id: {type: string}
                         difference: {$ref: "#/components/schemas/Difference"}
-                        setAside: {type: string, description: The id of the old state if a node of 1.4 has set it aside}
                         skipped: {type: string, description: Why the entity keeps its value}
                         failed: {type: string, description: The error of its edit}
         default: {$ref: "#/components/responses/Fault"}

@@ -18,7 +18,7 @@ internal import Synchronization
 public struct EtcdStore: HubStore {
     /// The maximum size of a value, given etcd's request limit of 1.5 MiB. ``write(_:)`` throws
     /// ``HubStores/OversizedRecords`` for values above this size, or above a lower `--max-request-bytes`.
-    public static let largestValueBytes = 1_500_000
+    package static let largestValueBytes = 1_500_000
 
     /// The timeout per member, sized for the largest request on a busy disk.
     private static let timeout = Duration.seconds(5)

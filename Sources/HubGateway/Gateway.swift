@@ -29,7 +29,6 @@ internal import Synchronization
 /// - A command's part `lists` lasts a second at most, and counts also if its client chooses not to wait.
 /// - A `list` counts each result for each follower, timed from the change. Its query is the part `lists`.
 /// - A `live` value counts when a client begins to follow it, and when it fails.
-/// - The time on a node of ProcessHub 1.4 or earlier counts as `waiting`.
 public final class Gateway<User: Identifiable & Sendable>: Sendable where User.ID: CustomStringConvertible {
     /// The authenticated user of one request.
     struct Caller: Sendable {
@@ -139,7 +138,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     }
 
     /// How many streams are open on this node. One whose client has gone may count for 20 more seconds.
-    public var openStreams: Int { quotas.withLock { $0.streams } }
+    package var openStreams: Int { quotas.withLock { $0.streams } }
 
     func add(_ name: String, as sort: EndpointLoad.Sort? = nil, _ endpoint: Endpoint) throws(HubError) {
         func mistake(_ why: String) -> HubError { HubError(.invalidConfiguration, why, outcome: .notExecuted) }

@@ -7,7 +7,7 @@ internal import Synchronization
 /// For the gateway's metrics, measures how long a client's live lists take to show each of its commands. A command's
 /// time ends when the last of the client's lists in this stream has shown it, failed or ended.
 final class UnshownCommands: Sendable {
-    /// The command's name and duration, from the gateway that answered it. Gateways up to 1.4 do not send this.
+    /// The command's name and duration, from the gateway that answered it.
     struct Answered: Codable {
         let name: String
         let microseconds: UInt32

@@ -2,7 +2,6 @@
 
 public import Logging
 public import ProcessHub
-internal import Synchronization
 
 /// Runs a test once without a fault, and then twice for each save that it has made: the process's node crashes just
 /// before that save, and just after it. A save that takes several writes gets a third run, with a crash between them.

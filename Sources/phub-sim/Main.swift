@@ -104,7 +104,9 @@ struct SimulateCommand: ParsableCommand {
 
     private func runOne(_ plan: Plan, steps: [UserStep] = []) throws {
         let result = Simulation.run(plan, steps: steps, reporter: trace ? { print($0) } : nil)
-        print("trace \(Text.hex(result.traceHash)), \(result.coreEvents) events, \(result.calls) calls")
+        print(
+            "trace \(String(result.traceHash, radix: 16, digits: 16)), \(result.coreEvents) events, \(result.calls) calls"
+        )
         if !plan.hasFault { print("the run had no fault") }
         if let delays = result.delays { print(delays) }
         guard let violation = result.violation else { return print("clean") }

@@ -70,11 +70,6 @@ enum TrafficReport {
 }
 
 enum Text {
-    static func hex(_ number: UInt64) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
-    }
-
     static func tenths(_ number: Double) -> String {
         let scaled = Int((number * 10).rounded())
         return "\(scaled / 10).\(scaled % 10)"

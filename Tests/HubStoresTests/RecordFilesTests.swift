@@ -45,10 +45,8 @@ struct RecordFilesTests {
         #expect(folder.names.count < 10)
     }
 
-    @Test(
-        "the zeros ahead of a busy journal are no damage after a crash, and a trim removes them",
-        arguments: [false, true])
-    func zeros(trims: Bool) throws {
+    @Test("the zeros ahead of a busy journal are no damage")
+    func zeros() throws {
         let (folder, problems) = (TestFolder(), ProblemList())
         let records = (0..<120).map {
             StoredRecord(key: .init(hub: "a", part: .child, child: ChildID("\($0)")), version: [1], value: [7])
@@ -56,10 +54,9 @@ struct RecordFilesTests {
         do {
             let files = try RecordFiles(path: folder.path)
             for record in records { _ = try files.write([[record]]) }
-            if trims { files.trim() }
         }
         let sizes = try folder.names.map { try Data(contentsOf: URL(filePath: "\(folder.path)/\($0)")).count }
-        #expect((sizes.reduce(0, +) < 20_000) == trims)
+        #expect(sizes.reduce(0, +) > 20_000)
         #expect(try RecordFiles(path: folder.path, problems: problems).read(records.map(\.key)) == records)
         #expect(problems.all.isEmpty)
     }

@@ -3,10 +3,10 @@
 import Foundation
 import HubCommand
 import Logging
-import ProcessHub
 import Testing
 import phubSupport
 
+@testable import ProcessHub
 @testable import phub
 
 @Suite("NodeConfiguration")

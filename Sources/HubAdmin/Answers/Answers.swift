@@ -73,7 +73,7 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     package var failures: Int
     package var tags: [String]
     package var metadata: [String: JSONValue]
-    /// `true` if it has failed too often, and waits for a restart. Its state is `failing`, which earlier releases know.
+    /// `true` if it has failed too often, and waits for a restart. Its state is `failing`, which 1.6 knows.
     package var hasGivenUp: Bool?
     /// The last failure, even if the process runs again. Listings leave out this and the following properties.
     package var failure: ShownFailure?

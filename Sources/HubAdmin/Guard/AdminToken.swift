@@ -65,10 +65,7 @@ package struct AdminToken: Sendable {
     static func fresh() -> String {
         // The system generator is cryptographically secure.
         var system = SystemRandomNumberGenerator()
-        return (0..<4).map { _ in
-            let digits = String(system.next() as UInt64, radix: 16)
-            return String(repeating: "0", count: 16 - digits.count) + digits
-        }.joined()
+        return (0..<4).map { _ in String(system.next() as UInt64, radix: 16, digits: 16) }.joined()
     }
 
     private static func fault(_ text: String) -> HubError {

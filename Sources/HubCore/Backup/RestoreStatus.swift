@@ -54,7 +54,7 @@ package struct RestoreStatus: Equatable, Sendable {
 
 extension RestoreStatus {
     private static let format: UInt8 = 1
-    /// The format for several ids, one on each line. ProcessHub 1.2 ignores a status in this format.
+    /// The format for several ids, one on each line.
     private static let formatOfSeveral: UInt8 = 2
 
     /// The version of the stored record: `number` and `restore` in 8 bytes each, then the phase. Later sorts higher.

@@ -31,13 +31,8 @@ package struct OpenRequests: Sendable {
     }
 
     package mutating func close(_ sequence: UInt64) {
-        var low = 0
-        var high = all.count
-        while low < high {
-            let middle = (low + high) / 2
-            if all[middle].sequence < sequence { low = middle + 1 } else { high = middle }
-        }
-        guard low < all.count, all[low].sequence == sequence else { return }
-        if low == 0 { all.removeFirst() } else { all.remove(at: low) }
+        let index = all.partitioningIndex { $0.sequence >= sequence }
+        guard index < all.count, all[index].sequence == sequence else { return }
+        if index == 0 { all.removeFirst() } else { all.remove(at: index) }
     }
 }

@@ -27,3 +27,20 @@ package struct StoredState: Equatable, Sendable {
         self.value = value
     }
 }
+
+extension [StoredState] {
+    /// Splits states into batches of at most `limit` bytes and one page. A larger state gets a batch of its own.
+    package func batches(bytes limit: Int) -> [[StoredState]] {
+        var batches = [[StoredState]]()
+        var bytes = 0
+        for state in self {
+            bytes += state.value.count
+            if batches.isEmpty || bytes > limit || batches[batches.count - 1].count == Limits.storePage {
+                batches.append([])
+                bytes = state.value.count
+            }
+            batches[batches.count - 1].append(state)
+        }
+        return batches
+    }
+}

@@ -202,11 +202,6 @@ extension CopySource {
         replicas[index].sent = nil
     }
 
-    /// Counts the last snapshot as acknowledged by a node that got it in another way.
-    mutating func markAcknowledged(_ node: NodeName) {
-        if let index = replicas.firstIndex(where: { $0.node == node }) { replicas[index].acknowledged = taken }
-    }
-
     /// Notes that the waiting replies were failed. Their turns count as confirmed only once a later turn is.
     package mutating func noteRepliesFailed() { unanswered = version }
 

@@ -229,25 +229,11 @@ extension DurabilityMachine {
         switch pass.step {
         case .offering(peer, let states):
             let wanted = Set(missing)
-            repair.pass?.batches = Self.batches(of: states.filter { wanted.contains($0.child) })
+            repair.pass?.batches = states.filter { wanted.contains($0.child) }.batches(bytes: Limits.storeBatchBytes)
             sendNext(to: peer)
         case .sending(peer): if missing.isEmpty { sendNext(to: peer) } else { exclude(peer) }
         default: break
         }
-    }
-
-    private static func batches(of states: [StoredState]) -> [[StoredState]] {
-        var batches = [[StoredState]]()
-        var bytes = 0
-        for state in states {
-            bytes += state.value.count
-            if batches.isEmpty || bytes > Limits.storeBatchBytes {
-                batches.append([])
-                bytes = state.value.count
-            }
-            batches[batches.count - 1].append(state)
-        }
-        return batches
     }
 
     private mutating func endPass(because fault: String? = nil) {

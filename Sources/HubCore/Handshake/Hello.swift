@@ -58,27 +58,9 @@ package struct Features: OptionSet, Hashable, Sendable {
 
     /// In a dialer's hello: the listener is to pass the rest of the connection on to the destination.
     package static let asksForRelay = Features(rawValue: 1 << 62)
-    /// The node runs system processes, and hands over the pending messages of processes that are stopped.
-    package static let systemProcesses = Features(rawValue: 1 << 4)
-    /// The node reads several states, or several acknowledgements, from one frame.
-    package static let batchedCopies = Features(rawValue: 1 << 5)
-    /// The node saves a stop with the state, and signals wakes to readers.
-    package static let savedStops = Features(rawValue: 1 << 6)
-    package static let activities = Features(rawValue: 1 << 7)
-    /// The node reads a result from several frames.
-    package static let largeResults = Features(rawValue: 1 << 10)
-    /// The node takes signals and the output of activities.
-    package static let signals = Features(rawValue: 1 << 11)
-    /// The node's transactions have the same key for the same calls in any order.
-    package static let unorderedKeys = Features(rawValue: 1 << 12)
-    /// The node takes part in transactions that have a lead.
-    package static let ledTransactions = Features(rawValue: 1 << 13)
-
-    /// What every node announces. A node that has these features refuses a peer that lacks them.
-    package static let required: Features = [
-        .systemProcesses, .batchedCopies, .savedStops, .activities, .largeResults, .signals, .unorderedKeys,
-        .ledTransactions,
-    ]
+    /// What every node announces, and requires of its peers. Each bit stands for a feature that a release before 1.5
+    /// lacks, so none may get another meaning.
+    package static let required = Features(rawValue: 0x3CF0)
 }
 
 package enum LinkLane: UInt8, Hashable, Sendable, CaseIterable {

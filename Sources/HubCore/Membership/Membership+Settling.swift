@@ -67,7 +67,7 @@ extension Membership {
     private mutating func settle(_ name: NodeName) {
         guard let entry = table[name] else { return }
         if let old = entry.settled, old.incarnation != entry.target?.incarnation { noteDeparture(of: old) }
-        let index = settledIndex(of: name)
+        let index = settled.partitioningIndex { $0.name >= name }
         if index < settled.count, settled[index].name == name { settled.remove(at: index) }
         if let target = entry.target { settled.insert(target, at: index) }
         table[name]?.settled = entry.target
@@ -85,16 +85,6 @@ extension Membership {
             }
         departures.append(Departure(member.name, member.incarnation, way))
         if departures.count > Limits.departedShown { departures.removeFirst() }
-    }
-
-    private func settledIndex(of name: NodeName) -> Int {
-        var low = 0
-        var high = settled.count
-        while low < high {
-            let middle = (low + high) / 2
-            if settled[middle].name < name { low = middle + 1 } else { high = middle }
-        }
-        return low
     }
 
     /// Marks the view as partial until the named node is in it, if this node has only just met the cluster.

@@ -44,13 +44,5 @@ struct Ring: Equatable {
         return places[(index + places.count) % places.count].name
     }
 
-    private func firstIndex(notBefore place: Place) -> Int {
-        var low = 0
-        var high = places.count
-        while low < high {
-            let middle = (low + high) / 2
-            if places[middle] < place { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
+    private func firstIndex(notBefore place: Place) -> Int { places.partitioningIndex { $0 >= place } }
 }

@@ -292,7 +292,7 @@ extension Registry {
         room: inout MessageRoom
     ) -> Bool {
         var rowIndex = stream.cursor == .none ? slices[Int(stream.slice)].list.head : copies[stream.cursor].next
-        var removal = firstRemoval(after: max(range.from, range.trimmed), in: removals)
+        var removal = removals.partitioningIndex { $0.number > max(range.from, range.trimmed) }
         let most = room.scanned + 4 * settings.messageRows
         defer { noteCursor(at: stream.cursor) }
         while room.hasSpace, room.scanned < most {
@@ -319,16 +319,6 @@ extension Registry {
     /// Flags a row that a stream points at, so that the stream's cursor is moved if the row is unlinked.
     private mutating func noteCursor(at rowIndex: UInt32) {
         if rowIndex != .none { copies[rowIndex].mayHaveCursor = true }
-    }
-
-    private func firstRemoval(after number: UInt64, in removals: Deque<Slice.Removal>) -> Int {
-        var low = 0
-        var high = removals.count
-        while low < high {
-            let middle = (low + high) / 2
-            if removals[middle].number <= number { low = middle + 1 } else { high = middle }
-        }
-        return low
     }
 
     mutating func rewound(_ stream: SliceStream) -> SliceStream {

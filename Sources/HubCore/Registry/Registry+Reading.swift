@@ -296,9 +296,6 @@ extension Registry {
         return first != .none && (copies[first].slice != Slice.own || copies[first].nextOfChild != .none)
     }
 
-    @inline(__always)
-    package func hasCopies(_ slot: Slot) -> Bool { desiredEntries[slot.index].firstCopy != .none }
-
     package func ownCopy(of slot: Slot) -> Copy? {
         copyIndex(of: slot, in: Slice.own).map(copy)
     }

@@ -99,7 +99,6 @@ package struct ActivityReport: Hashable, Codable, Sendable {
     package let end: End
     /// Whether a shutdown caused the failure.
     package fileprivate(set) var isInterrupted: Bool?
-    /// Releases up to 1.5 ignore it.
     package var checkpoint: Checkpoint?
 }
 

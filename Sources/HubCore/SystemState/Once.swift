@@ -45,11 +45,10 @@ package struct KeyTerms: Hashable, Sendable {
     /// A hash of the client's name.
     package var owner: UInt64
     package var born: WallTime
-    /// Whether a call that throws leaves its key unused, so that a repeat runs again. It is not stored, and releases
-    /// up to 1.5 ignore it.
+    /// Whether a call that throws leaves its key unused, so that a repeat runs again. It is not stored.
     package var repeatsAfterError = false
     /// A hash of the request as a client has sent it; 0 if there is none. Unlike the call's arguments, it is the same
-    /// whichever release has decoded it. Releases up to 1.5 ignore it, and a digest does not keep it.
+    /// whichever release has decoded it. A digest does not keep it.
     package var request: UInt64 = 0
 
     package init(owner: UInt64 = 0, born: WallTime = 0) { self.owner = owner; self.born = born }

@@ -15,7 +15,7 @@ extension WallTime {
 package struct SavedCall: Hashable, Sendable {
     package var method: MethodName
     package var arguments: [UInt8]
-    /// The encoded call values of a send or a timer, and a send's tracing headers. Releases before 1.4 drop them.
+    /// The encoded call values of a send or a timer, and a send's tracing headers.
     package var values: [UInt8]
     /// The encoded value that an activity resumes from, or that its call-back can read; empty if there is none.
     package var checkpoint: [UInt8] = []
@@ -46,7 +46,7 @@ package struct Failures: Hashable, Sendable {
     /// For an activity, the retries that were used up at its last progress. They no longer lengthen the pause. Releases
     /// up to 1.6 drop this.
     package var beforeProgress = 0
-    /// For an activity, whether the last attempt has chosen the time of the next. Releases up to 1.5 drop this.
+    /// For an activity, whether the last attempt has chosen the time of the next.
     package var isPostponed = false
 
     package init() {}
@@ -447,14 +447,7 @@ package struct SystemState: Equatable, Sendable {
 
     /// Finds the timer's index in `timerOrder` by binary search.
     private func orderIndex(of timer: SavedTimer) -> Int {
-        var low = 0
-        var high = timerOrder.count
-        while low < high {
-            let middle = (low + high) / 2
-            let isLater = (timers[timerOrder[middle]]?.next ?? 0, timerOrder[middle]) > (timer.next, timer.name)
-            if isLater { low = middle + 1 } else { high = middle }
-        }
-        return low
+        timerOrder.partitioningIndex { (timers[$0]?.next ?? 0, $0) <= (timer.next, timer.name) }
     }
 
     /// The names of the timers that may fire at this time, the latest first.

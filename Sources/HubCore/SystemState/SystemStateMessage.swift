@@ -25,15 +25,14 @@ package enum SystemStateMessage: Equatable, Sendable {
     case stuckAsked(request: UInt64, Duration)
     /// Answers `stuckAsked`. The sends name their senders, and lack their arguments.
     case stuck(request: UInt64, [SavedSend], times: [Duration])
-    /// Cancels an attempt of an activity that the receiver is running. Releases before 1.4 ignore this.
+    /// Cancels an attempt of an activity that the receiver is running.
     case cancelAttempt(Stamp)
-    /// A message about live queries. Releases before 1.4 ignore this.
+    /// A message about live queries.
     case lists(ListMessage)
-    /// Asks the receiver's gateways to end a user's streams. Releases up to 1.4 ignore this.
+    /// Asks the receiver's gateways to end a user's streams.
     case reauthorize(user: String, request: UInt64)
     case reauthorized(request: UInt64)
-    /// The sender's hook is being told of a failed send whose process is leaving it, or has been told. Releases up to
-    /// 1.4 ignore this.
+    /// The sender's hook is being told of a failed send whose process is leaving it, or has been told.
     case reporting(send: String, isDone: Bool)
 }
 

@@ -30,12 +30,12 @@ package struct TransactionStep: Equatable, Sendable {
     package var time = Duration.zero
     /// An earlier attempt has failed.
     package var isRepeat = false
-    /// How many attempts have failed. Releases before 1.5 do not say.
+    /// How many attempts have failed.
     package var failures = 0
     /// Whether the transaction's first entity is a *lead*, which comes before the others whatever its id is.
     package var isLed = false
     /// When the transaction began, on its caller's clock. It names the transaction across its attempts, and decides
-    /// which of two goes first at a lead. A wrong clock makes that unfair, and not unsafe. Releases before 1.5 say 0.
+    /// which of two goes first at a lead. A wrong clock makes that unfair, and not unsafe.
     package var born: WallTime = 0
 
     /// - Parameter parts: at least one, each for another entity.

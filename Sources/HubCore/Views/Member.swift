@@ -5,7 +5,7 @@ public struct Member: Hashable, Sendable {
     /// The node's name, which is unique in the cluster and outlasts its incarnations.
     public var name: NodeName
     /// The node's current incarnation.
-    public var incarnation: Incarnation
+    package var incarnation: Incarnation
     /// The node's weight, zone and labels, which are fixed for an incarnation.
     public var traits: NodeTraits
     /// The hubs that run on the node, sorted.

@@ -33,14 +33,8 @@ package struct MemberView: Equatable, Sendable {
     package func contains(_ name: NodeName) -> Bool { indexOfMember(of: name) != nil }
 
     private func indexOfMember(of name: NodeName) -> Int? {
-        var low = 0
-        var high = members.count
-        while low < high {
-            let middle = (low + high) / 2
-            if members[middle].name == name { return middle }
-            if members[middle].name < name { low = middle + 1 } else { high = middle }
-        }
-        return nil
+        let index = members.partitioningIndex { $0.name >= name }
+        return index < members.count && members[index].name == name ? index : nil
     }
 }
 

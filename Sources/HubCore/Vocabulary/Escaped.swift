@@ -25,7 +25,7 @@ package struct Escaped: Equatable, Sendable, CustomStringConvertible {
         switch byte {
         case UInt8(ascii: "\\"): "\\\\"
         case 0x20...0x7E: String(UnicodeScalar(byte))
-        default: "\\x" + (byte < 16 ? "0" : "") + String(byte, radix: 16)
+        default: "\\x" + String(byte, radix: 16, digits: 2)
         }
     }
 }
@@ -56,7 +56,7 @@ extension String {
                 result.unicodeScalars.append(scalar)
                 continue
             }
-            for unit in scalar.utf16 { result += "\\u" + String(0x10000 + Int(unit), radix: 16).dropFirst() }
+            for unit in scalar.utf16 { result += "\\u" + String(unit, radix: 16, digits: 4) }
         }
         return result
     }

@@ -1,37 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Identifies one run of a node. It changes at every boot, and when a running node is declared dead.
-public struct Incarnation: RawRepresentable, Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
-    public let rawValue: UInt64
-    public init(rawValue: UInt64) { self.rawValue = rawValue }
-    public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
-    public var description: String { String(rawValue, radix: 16) }
+package struct Incarnation: RawRepresentable, Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
+    package let rawValue: UInt64
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
+    package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
+    package var description: String { String(rawValue, radix: 16) }
 }
 
 /// A totally ordered timestamp: hybrid clock time, with ties broken by the incarnation that created it.
 ///
 /// Compare stamps only with other stamps, never with a clock. A node never reuses a time or an incarnation, so stamps
 /// are unique without coordination. After Kulkarni et al., *Logical Physical Clocks* (2014).
-public struct Stamp: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
+package struct Stamp: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
     /// Wall-clock milliseconds × 65 536, or one more than the highest time the minting node had seen.
-    public let time: UInt64
+    package let time: UInt64
     /// The incarnation of the node that created the stamp, which orders stamps of the same time.
-    public let incarnation: Incarnation
+    package let incarnation: Incarnation
 
-    /// Creates a stamp from its parts, for example to read one back from your own storage.
-    public init(time: UInt64, incarnation: Incarnation) {
+    package init(time: UInt64, incarnation: Incarnation) {
         self.time = time
         self.incarnation = incarnation
     }
 
     /// The lowest stamp, below any that a node creates.
-    public static let zero = Stamp(time: 0, incarnation: Incarnation(rawValue: 0))
+    package static let zero = Stamp(time: 0, incarnation: Incarnation(rawValue: 0))
 
-    public static func < (left: Self, right: Self) -> Bool {
+    package static func < (left: Self, right: Self) -> Bool {
         left.time == right.time ? left.incarnation < right.incarnation : left.time < right.time
     }
 
-    public var description: String { "\(time).\(incarnation)" }
+    package var description: String { "\(time).\(incarnation)" }
 }
 
 /// Mints stamps: each later than every stamp this node minted or saw.
@@ -89,10 +88,9 @@ extension Stamp {
 /// epoch rejects writes with a lower one.
 public struct Epoch: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
     /// The time and the incarnation by which epochs are ordered.
-    public let stamp: Stamp
+    package let stamp: Stamp
 
-    /// Creates an epoch from a stamp, for example in a test; a hub creates those of its activations.
-    public init(_ stamp: Stamp) { self.stamp = stamp }
+    package init(_ stamp: Stamp) { self.stamp = stamp }
 
     /// An epoch lower than that of any activation.
     public static let none = Epoch(.zero)

@@ -35,13 +35,7 @@ struct OwnershipKeys: Hashable, Sendable {
 
 extension Epoch {
     /// 32 hex digits that sort in epoch order.
-    var digits: String {
-        func word(_ number: UInt64) -> String {
-            let digits = String(number, radix: 16)
-            return String(repeating: "0", count: 16 - digits.count) + digits
-        }
-        return word(stamp.time) + word(stamp.incarnation.rawValue)
-    }
+    var digits: String { bytes.map { String($0, radix: 16, digits: 2) }.joined() }
 
     /// Sorts after every grant of this epoch, and before those of higher ones.
     var afterGrants: String { digits + "!" }

@@ -55,8 +55,7 @@ struct TypeScriptName: Hashable {
             {
                 return String(scalar)
             }
-            let digits = String(unit, radix: 16)
-            return "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
+            return "\\u" + String(unit, radix: 16, digits: 4)
         }
         return "\"\(escaped.joined())\""
     }

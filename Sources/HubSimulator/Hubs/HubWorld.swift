@@ -272,8 +272,6 @@ final class HubWorld {
         return resident
     }
 
-    func resident(on seat: Int) -> HubResident? { residents[seat] }
-
     func hubs(of id: HubID) -> [HostedHub] {
         var living: [HostedHub] = []
         living.reserveCapacity(residents.count)

@@ -38,16 +38,12 @@ struct BlockIndex: Sendable {
 
     /// The byte range of the only block that can contain the key; `end` is `nil` for the last block.
     func block(for key: RecordKey) -> (start: Int, end: Int?)? {
-        var low = 0
-        var high = entries.count
-        while low < high {
-            let middle = (low + high) / 2
-            let start = entries[middle] + Self.fixedCount
-            let first = bytes[start..<(start + entry(at: entries[middle]).keyCount)]
-            if key.bytes.order(beside: first) < 0 { high = middle } else { low = middle + 1 }
+        let next = entries.partitioningIndex {
+            let start = $0 + Self.fixedCount
+            return key.bytes.order(beside: bytes[start..<(start + entry(at: $0).keyCount)]) < 0
         }
-        guard low > 0 else { return nil }
-        return (entry(at: entries[low - 1]).offset, low < entries.count ? entry(at: entries[low]).offset : nil)
+        guard next > 0 else { return nil }
+        return (entry(at: entries[next - 1]).offset, next < entries.count ? entry(at: entries[next]).offset : nil)
     }
 
     private func entry(at index: Int) -> (offset: Int, keyCount: Int) {

@@ -96,16 +96,13 @@ public final class DirectoryStore: HubStore {
 
     /// Describes the problems found in the directory so far, such as each damaged file and its new name. The readable
     /// records of a damaged file are kept.
-    public func problems() -> [String] { worker.problems.all }
+    package func problems() -> [String] { worker.problems.all }
 
     /// The thread that writes. A task that runs on it must not block it.
     package var writingExecutor: any TaskExecutor { worker.writer }
 
     /// Blocks the writing thread until `end`, so that more records share its next flush.
     package func pauseWriting(until end: ContinuousClock.Instant) async { await worker.writer.pause(until: end) }
-
-    /// Gives back the space that was reserved for further writes.
-    package func trim() async { await worker.trim() }
 }
 
 extension DirectoryStore: Committing {

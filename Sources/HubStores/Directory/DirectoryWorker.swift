@@ -108,16 +108,6 @@ final class DirectoryWorker: Sendable {
         }
     }
 
-    /// Frees the disk space that was preallocated for further writes.
-    func trim() async {
-        await withCheckedContinuation { answer in
-            writer.add {
-                self.opened.withLock { $0.files }?.trim()
-                answer.resume()
-            }
-        }
-    }
-
     // Reading.
 
     func read<Value: Sendable>(_ body: @escaping @Sendable (RecordFiles) throws -> Value) async throws -> Value {

@@ -89,13 +89,6 @@ struct Journal: Sendable {
         flushed = appender.end
     }
 
-    /// Removes the preallocated zeros, which earlier releases would report as a write that a crash has cut short.
-    mutating func trim() {
-        if zeroed > flushed { file.cut(to: flushed) }
-        zeroed = 0
-        flushes = 0
-    }
-
     /// Discards unflushed data. After an I/O error the file's tail is unknown, so it must not be appended to again.
     func giveUp() {
         if flushed == 0 { file.retire() } else { file.cut(to: flushed) }

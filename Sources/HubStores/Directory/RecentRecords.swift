@@ -46,12 +46,7 @@ struct RecentRecords: Sendable {
             sorted.sort()  // two sorted runs: little more than a copy
             unsorted = []
         }
-        var low = 0
-        var high = last == nil ? 0 : sorted.count
-        while low < high, let last {
-            let middle = (low + high) / 2
-            if sorted[middle] > last { high = middle } else { low = middle + 1 }
-        }
-        return sorted[low...].prefix(limit).compactMap { records[$0] }
+        let first = last.map { last in sorted.partitioningIndex { $0 > last } } ?? 0
+        return sorted[first...].prefix(limit).compactMap { records[$0] }
     }
 }

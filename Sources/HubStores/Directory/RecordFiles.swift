@@ -128,9 +128,6 @@ package final class RecordFiles: Sendable {
         }
     }
 
-    /// Frees the space that the open journal has preallocated.
-    package func trim() { journal.withLock { $0?.trim() } }
-
     private func newJournal() throws -> Journal {
         let (number, isBusy) = contents.withLock { contents in
             contents.nextNumber += 1

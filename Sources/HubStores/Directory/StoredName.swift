@@ -22,14 +22,10 @@ enum StoredName: Hashable {
 
     var text: String {
         switch self {
-        case .journal(let number): "\(Self.padded(number)).journal"
-        case .table(let numbers): "\(Self.padded(numbers.lowerBound))-\(Self.padded(numbers.upperBound)).table"
+        case .journal(let number): "\(String(number, digits: 10)).journal"
+        case .table(let numbers):
+            "\(String(numbers.lowerBound, digits: 10))-\(String(numbers.upperBound, digits: 10)).table"
         }
-    }
-
-    private static func padded(_ number: Int) -> String {
-        let digits = String(number)
-        return String(repeating: "0", count: max(0, 10 - digits.count)) + digits
     }
 
     /// The highest file number that this name covers.

@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#if canImport(Glibc)
-    internal import Glibc
-#elseif canImport(Musl)
-    internal import Musl
-#else
-    internal import Darwin
-#endif
+internal import Foundation
 internal import HubCore
 
 /// Why peers will refuse a node's own certificate. It is worked out for the error message, after a trial handshake
@@ -80,11 +74,6 @@ enum CertificateFault: Hashable {
     }
 
     private static func day(_ seconds: Int64) -> String {
-        var time = time_t(seconds)
-        var parts = tm()
-        gmtime_r(&time, &parts)
-        let month = parts.tm_mon + 1
-        return
-            "\(parts.tm_year + 1_900)-\(month < 10 ? "0" : "")\(month)-\(parts.tm_mday < 10 ? "0" : "")\(parts.tm_mday)"
+        Date(timeIntervalSince1970: Double(seconds)).formatted(Date.ISO8601FormatStyle().year().month().day())
     }
 }

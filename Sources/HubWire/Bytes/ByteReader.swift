@@ -82,13 +82,7 @@ extension ByteReader {
     }
 
     /// A length as a varint, not above `limit` and not beyond the end.
-    package mutating func length(limit: Int = .max) throws(WireFault) -> Int {
-        let start = offset
-        let value = try varint()
-        guard value <= UInt64(max(0, limit)) else { throw WireFault(.overLimit, at: start) }
-        guard value <= UInt64(remaining) else { throw WireFault(.truncated, at: start) }
-        return Int(value)
-    }
+    package mutating func length(limit: Int = .max) throws(WireFault) -> Int { try count(limit: limit) }
 
     /// The number of elements that follow: not above `limit`, nor more than the rest can hold at `bytesEach`.
     package mutating func count(limit: Int, bytesEach: Int = 1) throws(WireFault) -> Int {

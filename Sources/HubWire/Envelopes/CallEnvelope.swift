@@ -33,7 +33,7 @@ package struct CallEnvelope: Equatable, Sendable {
         get { flags & 16 != 0 }
         set { flags = flags & ~16 | (newValue ? 16 : 0) }
     }
-    /// One bit of the flags: the answer should have ``CallTimes``. Releases up to 1.4 ignore it.
+    /// One bit of the flags: the answer should have ``CallTimes``.
     package var isTimed: Bool {
         get { flags & 32 != 0 }
         set { flags = flags & ~32 | (newValue ? 32 : 0) }

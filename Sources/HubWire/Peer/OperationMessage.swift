@@ -143,9 +143,7 @@ extension OperationRequest {
         for place in items.indices { items[place].placedOn = try field.placement() }
         work = .start(items, existing)
     }
-}
 
-extension OperationRequest {
     fileprivate mutating func decodeRevisions(from fields: inout ByteReader) throws(WireFault) {
         guard var revisions = try RevisionColumn(from: &fields), case .start(var items, let existing) = work else {
             return
@@ -153,9 +151,7 @@ extension OperationRequest {
         for place in items.indices { items[place].child.revision = try revisions.next() }
         work = .start(items, existing)
     }
-}
 
-extension OperationRequest {
     fileprivate mutating func decodeIdleTimes(from fields: inout ByteReader) throws(WireFault) {
         guard var times = try IdleColumn(from: &fields), case .start(var items, let existing) = work else { return }
         for place in items.indices { items[place].child.idle = try times.next() }
@@ -163,7 +159,7 @@ extension OperationRequest {
     }
 }
 
-// Which children are asleep is an extension field; an older deciding node has no store and no sleeping children.
+// Which children are asleep is an extension field.
 extension OperationRequest {
     private static var sleepersField: UInt64 { 21 }
 

@@ -56,10 +56,7 @@ extension StoredForm {
     }
 
     /// Zero-padded hexadecimal, which sorts like the number.
-    static func hex(_ number: UInt64, digits: Int = 16) -> String {
-        let text = String(number, radix: 16)
-        return String(repeating: "0", count: max(0, digits - text.utf8.count)) + text
-    }
+    static func hex(_ number: UInt64, digits: Int = 16) -> String { String(number, radix: 16, digits: digits) }
 
     /// A name that sorts before those of the index entries from this time on.
     package static func timerEntries(from time: UInt64) -> ChildID { ChildID(hex(time)) }

@@ -20,8 +20,7 @@ distributed actor BackfillEntity: Entity {
         var hasFailures = false
         var hasMore = true
         var isDone = false
-        /// A halted backfill also has no ``hasMore``, so that ProcessHub 1.5 makes no further call. That release then
-        /// sets ``isDone``.
+        /// A halted backfill also has no ``hasMore``.
         var isHalted: Bool?
     }
 

@@ -10,9 +10,8 @@ extension Hub {
     /// themselves, and the gateway runs `authenticate`, `allow` and each list's query closure again.
     ///
     /// - Parameter id: the id of the gateway's user.
-    /// - Throws: ``HubError`` with `deadlineExceeded` if a member does not confirm it within six seconds. Members of
-    ///   ProcessHub 1.4 or earlier never confirm. The other members have ended their streams, and it is safe to call
-    ///   this again.
+    /// - Throws: ``HubError`` with `deadlineExceeded` if a member does not confirm it within six seconds. The other
+    ///   members have ended their streams, and it is safe to call this again.
     public func reauthorize(user id: some CustomStringConvertible) async throws(HubError) {
         // No gateway admits a user with a longer id.
         let user = id.description.capped(bytes: Limits.shownBytes)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
-internal import Synchronization
 
 /// States that were set aside for operators after a fork, an edit or a restore replaced them. See
 /// <doc:WhenHistoriesFork>.

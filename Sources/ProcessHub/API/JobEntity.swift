@@ -4,13 +4,12 @@ internal import Distributed
 internal import Foundation
 internal import HubCore
 internal import Logging
-internal import Synchronization
 
 /// The entity that schedules one ``Job``: a timer calls `tick()`, which starts a ``JobRun`` activity.
 ///
 /// The key is the job's name, and the state describes the schedule that the timer is set to. The entity follows the
 /// configuration of its current node, so the last deployed release wins, also after a rollback. Recent runs are kept as
-/// events, because a node of ProcessHub 1.4 preserves events but would refuse a state of another type.
+/// events.
 distributed actor JobEntity: Entity, Publishing {
     typealias Event = JobStatus.Run
 
@@ -108,7 +107,7 @@ struct JobRun: ObservedActivity {
     }
 
     /// Records each attempt in the job's entity. The callback of `perform(_:then:)` would not do: it learns only of the
-    /// last attempt, and would always fail on a 1.4 node.
+    /// last attempt.
     func attemptEnded(_ times: ClosedRange<WallTime>, error: String?, in environment: HubEnvironment) async {
         guard let table = try? environment.dependency(JobTable.self), table.jobs[job] != nil, let hub = table.hub else {
             return

@@ -107,15 +107,7 @@ extension BackupFile {
     }
 
     private func append(_ bytes: [UInt8]) async throws {
-        _ = try await blocking { descriptor -> Bool? in
-            var done = 0
-            while done < bytes.count {
-                let count = bytes[done...].withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-                guard count >= 0 || errno == EINTR else { return nil }
-                done += max(0, count)
-            }
-            return true
-        }
+        _ = try await blocking { writeAll(bytes, to: $0) ? true : nil }
     }
 
     /// Makes the file durable, and gives it a name in the same folder.

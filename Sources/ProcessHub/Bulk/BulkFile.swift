@@ -81,12 +81,15 @@ private func readPiece(from descriptor: Int32) -> [UInt8]? {
     }
 }
 
-private func writeAll(_ bytes: Data, to descriptor: Int32) -> Bool {
-    var rest = bytes
-    while !rest.isEmpty {
-        let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-        guard count >= 0 || errno == EINTR else { return false }
-        rest = rest.dropFirst(max(0, count))
+/// - Returns: `false` after an error, which is in `errno`.
+func writeAll(_ bytes: some ContiguousBytes, to descriptor: Int32) -> Bool {
+    bytes.withUnsafeBytes { bytes in
+        var done = 0
+        while done < bytes.count {
+            let count = write(descriptor, bytes.baseAddress?.advanced(by: done), bytes.count - done)
+            guard count >= 0 || errno == EINTR else { return false }
+            done += max(0, count)
+        }
+        return true
     }
-    return true
 }

@@ -6,7 +6,7 @@ internal import HubCore
 // performs the steps. The loops around them (`Bulk.swift`) run where the file is: in the same program, or in `phub`,
 // which exchanges these values with the admin API.
 
-/// The result of a step of an export, an erasure or a backfill. Earlier releases leave the optional properties out.
+/// The result of a step of an export, an erasure or a backfill.
 package struct BulkPage: Codable, Sendable {
     /// The entities that were exported, erased or called.
     package var count = 0

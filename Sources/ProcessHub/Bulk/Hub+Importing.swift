@@ -17,8 +17,8 @@ extension Hub {
     ///   - isolation: the actor on which `progress` runs: the caller's.
     ///   - progress: is called after every few hundred lines.
     /// - Throws: ``HubError``: ``HubError/Code/undecodableArguments`` with the bad lines and their properties,
-    ///   ``HubError/Code/invalidConfiguration`` if the file cannot be read, ``HubError/Code/unknownMethod`` if a member
-    ///   runs a version of ProcessHub before 1.5, and what a call throws. Entities of earlier lines may be created.
+    ///   ``HubError/Code/invalidConfiguration`` if the file cannot be read, and what a call throws.
+    ///   Entities of earlier lines may be created.
     @discardableResult
     public func importEntities<E: Entity>(
         _ type: E.Type, from path: String, options: ImportOptions = ImportOptions(), dryRun: Bool = false,

@@ -9,7 +9,7 @@ package struct ImportBatch: Codable, Sendable {
 
     /// The header of a CSV file; `nil` for JSON.
     var header: RowReader.Row?
-    /// `nil` for JSON, and from the `phub` of 1.5, which tells neither this nor which cells were in quotes.
+    /// `nil` for JSON, or if the client does not say.
     var delimiter: String?
     var options: ImportOptions?
     /// A node before 2.0 would ignore options and misread some values. It does not know this name, so it gets no rows.

@@ -49,7 +49,7 @@ extension CallServer {
             call.admission.store(number, ordering: .relaxed)
             track(call)
         case .refused(let bottleneck):
-            // The payload lets the caller's node pause. Earlier releases ignore it.
+            // The payload lets the caller's node pause.
             let failure = HubFailure(HubError(bottleneck, on: name, call.place))
             answer(call, .failure(.hub(failure), payload: [bottleneck.rawValue]), .none)
         }

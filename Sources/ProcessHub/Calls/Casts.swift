@@ -2,7 +2,6 @@
 
 internal import HubCore
 internal import Instrumentation
-internal import Synchronization
 
 // Casts are one-way calls: the caller gets no reply, not even a refusal. So the node that holds a cast forwards it if
 // the process has moved, and counts it if it is dropped.

@@ -3,7 +3,6 @@
 internal import HubCore
 internal import HubTransport
 internal import HubWire
-internal import Synchronization
 
 // Detects deadlocks between call chains: a turn of A calls B, while an unrelated turn of B calls A, and each call waits
 // in the other's mailbox. While a turn keeps the calls of other turns waiting, probes follow its own calls from mailbox

@@ -3,7 +3,6 @@
 internal import HubCore
 internal import HubTransport
 internal import HubWire
-internal import Synchronization
 
 // Resolves two kinds of deadlock: among the call-backs to one process, and between a call and an instance that is
 // ending. `Cycles.swift` handles cycles between unrelated chains.

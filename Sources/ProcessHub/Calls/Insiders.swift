@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import Synchronization
 
 // Lets operations that wait for an instance to end, such as a stop, detect that they are called from inside that
 // instance.

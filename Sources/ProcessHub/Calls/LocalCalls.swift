@@ -2,7 +2,6 @@
 
 public import Distributed
 internal import HubCore
-internal import Synchronization
 
 // Every call begins in `CallDriver.call`, which picks the local or the remote path. A call to a process on this node
 // goes straight to its mailbox: it is not encoded, and normally runs in the caller's task.

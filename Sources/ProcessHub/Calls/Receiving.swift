@@ -4,7 +4,6 @@ internal import HubCore
 internal import HubTransport
 internal import HubWire
 internal import Logging
-internal import Synchronization
 
 /// Handles connection events, and dispatches the incoming frames of calls: requests to the ``CallServer``, replies to
 /// the ``CallSender``, and deadlock probes. A *stream* is the id that ties a call's frames together.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import Synchronization
 
 /// Updates the ``ReadTable``, which says where each process runs, and re-routes the calls that wait for a change.
 ///

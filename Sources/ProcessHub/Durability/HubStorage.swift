@@ -60,13 +60,7 @@ final class HubStorage: Sendable {
     }
 
     /// Waits at shutdown for the queued writes, and returns how many records are left unwritten.
-    func finish(by end: Instant) async -> Int {
-        let left = await writer.finish(by: end)
-        if left == 0, let directory = store as? DirectoryStore {
-            _ = await calls.deadlines.within(Limits.pauseLimit) { await directory.trim() }
-        }
-        return left
-    }
+    func finish(by end: Instant) async -> Int { await writer.finish(by: end) }
 
     /// Deletes records without waiting for the queue. See ``HubStore/delete(_:)``.
     func delete(_ tombstones: [StoreWrite]) async throws -> Bool {

@@ -10,8 +10,6 @@ internal import HubWire
 package struct RevertedEntity: Codable, Sendable {
     package let id: String
     package var difference: StateDifference?
-    /// The id under which the edit has kept the old state for operators. Only a node of version 1.4 keeps one.
-    package var setAside: String?
     package var skipped: String?
     package var failed: String?
 }
@@ -147,7 +145,7 @@ extension Hub {
                     id: child.rawValue, difference: StateDifference(from: shown.old, to: shown.new, at: path))
             }
             let done = try await edit(child, of: search.kind ?? "", change)
-            return RevertedEntity(id: child.rawValue, difference: done.difference, setAside: done.setAside)
+            return RevertedEntity(id: child.rawValue, difference: done.difference)
         }
     }
 }

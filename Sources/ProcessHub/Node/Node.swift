@@ -177,9 +177,4 @@ public final class Node: Service, Home {
 
     /// Returns a new epoch. It is higher than all that this node has seen.
     func mintEpoch() -> Epoch { calls.mintEpoch() }
-
-    /// Observes another node's epoch, so that all later local epochs are higher.
-    ///
-    /// - Returns: `false` if the epoch is more than a year ahead. It is then counted and must be ignored.
-    func observe(_ epoch: Epoch) -> Bool { calls.observe(epoch) }
 }

@@ -3,7 +3,6 @@
 internal import Distributed
 public import HubCore
 internal import HubWire
-internal import Synchronization
 
 // A *send* is a call that is saved in the sender's outbox together with its state, and then retried until it is
 // delivered.

@@ -61,8 +61,8 @@ public struct ReleaseReport: Hashable, Sendable, CustomStringConvertible {
     public var refused: Int { summaries.values.reduce(0) { $0 + $1.refused } }
     /// The processes and sends that were passed over: those of ignored kinds, and sends to other hubs' kinds.
     public internal(set) var skipped = 0
-    /// The states that hold differences, which ProcessHub 1.5 cannot read. See ``HubConfiguration/savesDifferences``.
-    public internal(set) var withDifferences = 0
+    /// The states that hold differences. See ``HubConfiguration/savesDifferences``.
+    var withDifferences = 0
 
     /// Counts one value.
     ///
@@ -79,9 +79,7 @@ public struct ReleaseReport: Hashable, Sendable, CustomStringConvertible {
         let verdict =
             refused == 0 ? "This release can read all of it." : "This release would refuse \(refused) of these."
         let passed = skipped == 0 ? [] : ["Not checked: \(skipped), of ignored kinds or other hubs."]
-        let note =
-            "Saved as differences: \(withDifferences). ProcessHub 1.5 cannot read these, so do not go back to it."
-        let notes = passed + (withDifferences == 0 ? [] : [note])
+        let notes = passed + (withDifferences == 0 ? [] : ["Saved as differences: \(withDifferences)."])
         return (kinds.flatMap(\.lines) + notes + [verdict]).map(\.escaped).joined(separator: "\n")
     }
 }

@@ -187,7 +187,7 @@ package struct ActivityLoad: Codable, Hashable, Sendable {
     /// When an attempt has last answered, and last failed.
     package var lastAnswer: Int64?
     package var lastFailure: Int64?
-    /// The attempts that have thrown ``RetryLater``. Releases up to 1.5 count them as failed, and have no times.
+    /// The attempts that have thrown ``RetryLater``.
     package var postponed: Int?
     /// The attempts that have ended in the last five minutes, and their seconds.
     package var timed: Int?

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Foundation
 internal import ProcessHub
 
 /// A progress indicator for slow operations.
@@ -9,24 +8,20 @@ enum Progress {
     static func showing<Result: Sendable>(
         _ what: String, _ work: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        guard isatty(STDERR_FILENO) == 1 else { return try await work() }
+        guard StandardError.isTerminal else { return try await work() }
         let teller = Task {
             var seconds = 0
             while (try? await Task.sleep(for: .seconds(1))) != nil {
                 seconds += 1
-                write("\r\u{1B}[2K\(what.escaped) … \(seconds) s")
+                StandardError.replaceLine(with: "\(what.escaped) … \(seconds) s")
             }
-            if seconds > 0 { write("\r\u{1B}[2K") }
+            if seconds > 0 { StandardError.replaceLine(with: "") }
         }
         let result: Swift.Result<Result, any Error>
         do { result = .success(try await work()) } catch { result = .failure(error) }
         teller.cancel()
         await teller.value
         return try result.get()
-    }
-
-    private static func write(_ text: String) {
-        try? FileHandle.standardError.write(contentsOf: Data(text.utf8))
     }
 }
 

@@ -54,7 +54,7 @@ final class BulkRun: Sendable {
     /// Notes how far the command has come, and shows that if standard error is a terminal.
     func show(_ progress: String) {
         done.withLock { $0 = progress }
-        Self.replaceLine(with: progress)
+        StandardError.replaceLine(with: progress)
     }
 
     /// Runs `work` until it ends or is interrupted, and returns its result. Otherwise it says how far that has come.
@@ -67,24 +67,16 @@ final class BulkRun: Sendable {
         let interrupts = Interrupts { task.cancel() }
         let result = await task.result
         withExtendedLifetime(interrupts) {}
-        Self.replaceLine(with: "")
+        StandardError.replaceLine(with: "")
         do { return try result.get() } catch {
             let progress = done.withLock { $0 }
             if task.isCancelled {
-                Self.tell("interrupted\(progress.map { " after at least \($0)" } ?? ""); \(advice)")
+                StandardError.print("interrupted\(progress.map { " after at least \($0)" } ?? ""); \(advice)")
                 throw ExitCode(130)
             }
-            if let progress { Self.tell("stopped after at least \(progress); \(advice)") }
+            if let progress { StandardError.print("stopped after at least \(progress); \(advice)") }
             guard let error = error as? HubError else { throw error }
             throw AdminTarget.Fault(description: error.message, code: "\(error.code)", outcome: "\(error.outcome)")
         }
-    }
-
-    /// Prints a line on standard error, which leaves standard output to the result.
-    static func tell(_ line: String) { try? FileHandle.standardError.write(contentsOf: Data("\(line)\n".utf8)) }
-
-    private static func replaceLine(with text: String) {
-        guard isatty(STDERR_FILENO) == 1 else { return }
-        try? FileHandle.standardError.write(contentsOf: Data("\r\u{1B}[2K\(text)".utf8))
     }
 }

@@ -72,7 +72,7 @@ struct EraseCommand: AsyncParsableCommand {
                 "Erase \(subject) and all their data\(cancelActivities ? ", and cancel their activities" : "")?")
         } else if matches > 0 {
             guard confirmation.yes else { throw declined("pass --yes to erase \(subject.escaped)") }
-            BulkRun.tell("erasing \(subject.escaped)")
+            StandardError.print("erasing \(subject.escaped)")
         }
         // Without consent, it may only finish what earlier erasures have begun.
         let begins = matches > 0 || confirmation.yes
@@ -88,7 +88,9 @@ struct EraseCommand: AsyncParsableCommand {
             return result
         }
         let (finished, others) = (result.details.finished, result.details.unfinished)
-        if others > 0 { BulkRun.tell("\(others) entities of other erasures are half erased; repeat those erasures") }
+        if others > 0 {
+            StandardError.print("\(others) entities of other erasures are half erased; repeat those erasures")
+        }
         if process.admin.json { return print(#"{"erased":\#(result.count),"finished":\#(finished)}"#) }
         print("\(result.count) erased" + (finished > 0 ? ", and \(finished) of an interrupted erasure finished" : ""))
     }

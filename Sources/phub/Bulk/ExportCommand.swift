@@ -45,8 +45,8 @@ struct ExportCommand: AsyncParsableCommand {
                 return page
             }
         }
-        for warning in result.exportWarnings { BulkRun.tell(warning) }
-        guard path != nil, admin.json else { return BulkRun.tell("\(result.count) exported") }
+        for warning in result.exportWarnings { StandardError.print(warning) }
+        guard path != nil, admin.json else { return StandardError.print("\(result.count) exported") }
         let (details, large) = (result.details, result.ids.count)
         var counts = [
             "timers": details.timers, "sends": details.sends, "activities": details.activities, "tooLarge": large,

@@ -16,7 +16,7 @@ struct Confirmation: ParsableArguments {
     /// - Throws: ``AdminTarget/Fault`` unless the answer is yes.
     func ask(_ question: String, isFinal: Bool = true, answer: () -> String? = { readLine() }) throws {
         let warning = isFinal ? " This cannot be undone." : ""
-        try? FileHandle.standardError.write(contentsOf: Data("\(question.escaped)\(warning) [y/N] ".utf8))
+        StandardError.write("\(question.escaped)\(warning) [y/N] ")
         guard ["y", "yes"].contains(answer()?.trimmingCharacters(in: .whitespaces).lowercased()) else {
             throw AdminTarget.Fault(description: "nothing was changed; --yes skips the question", code: "declined")
         }

@@ -81,6 +81,6 @@ extension Screen {
 
 /// Says on standard error which part of its work a command has left undone, and returns the error that ends it.
 func skipped(_ part: String) -> ExitCode {
-    try? FileHandle.standardError.write(contentsOf: Data("\(part.escaped)\n".utf8))
+    StandardError.print(part.escaped)
     return .failure
 }

@@ -62,7 +62,7 @@ struct EditCommand: AsyncParsableCommand {
                 let advice = "give each with --set, or pass --force"
                 throw AdminTarget.Fault(description: "nothing was changed: \(why); \(advice)", code: "declined")
             }
-            BulkRun.tell(why)
+            StandardError.print(why)
             body["force"] = .literal("true")
         }
         if dryRun || isSame {

@@ -19,9 +19,8 @@ final class RemoteHubs: BackupSite {
 
     func warnIfClosed() {
         for hub in closed.withLock({ $0.sorted() }) {
-            let warning =
-                "warning: hub \(hub) keeps callers out until a restore completes, or you run `phub restore --cancel`"
-            try? FileHandle.standardError.write(contentsOf: Data("\(warning.escaped)\n".utf8))
+            let advice = "keeps callers out until a restore completes, or you run `phub restore --cancel`"
+            StandardError.print("warning: hub \(hub) \(advice)".escaped)
         }
     }
 

@@ -118,31 +118,33 @@ struct SetAsideCommand: ParsableCommand {
 
     struct DiscardForked: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Deletes all states that have lost a fork.")
-        @Option(help: "Only those of this hub.") var hub: String?
         @Option(help: "Only those of this kind.") var kind: String?
-        @OptionGroup var confirmation: Confirmation
-        @OptionGroup var admin: AdminOptions
+        @OptionGroup var discarding: Discarding
 
         func run() async throws {
-            if confirmation.asks { try confirmation.ask("They may have calls that no other state has. Delete them?") }
-            let data = try await admin.client().ask(
-                .DELETE, ["v1", "forked-states"], query: ["hub": hub, "kind": kind], within: .seconds(600))
-            try admin.tell(data) { (answer: DiscardAnswer) in "forked states discarded: \(answer.states)" }
+            let question = "They may have calls that no other state has. Delete them?"
+            try await discarding.discard("forked", of: kind, asking: question)
         }
     }
 
     struct DiscardReplaced: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Deletes all states that edits and restores have replaced.")
+        @OptionGroup var discarding: Discarding
+
+        func run() async throws { try await discarding.discard("replaced", asking: "Delete all replaced states?") }
+    }
+
+    struct Discarding: ParsableArguments {
         @Option(help: "Only those of this hub.") var hub: String?
         @OptionGroup var confirmation: Confirmation
         @OptionGroup var admin: AdminOptions
 
-        func run() async throws {
-            if confirmation.asks { try confirmation.ask("Delete all replaced states?") }
+        func discard(_ sort: String, of kind: String? = nil, asking question: String) async throws {
+            if confirmation.asks { try confirmation.ask(question) }
             let data = try await admin.client().ask(
-                .DELETE, ["v1", "replaced-states"], query: ["hub": hub], within: .seconds(600))
-            try admin.tell(data) { (answer: DiscardAnswer) in "replaced states discarded: \(answer.states)" }
+                .DELETE, ["v1", "\(sort)-states"], query: ["hub": hub, "kind": kind], within: .seconds(600))
+            try admin.tell(data) { (answer: DiscardAnswer) in "\(sort) states discarded: \(answer.states)" }
         }
     }
 

@@ -71,7 +71,8 @@ private struct Stage {
     func has(_ text: String) -> Bool { store.has(text, in: cluster.hub.id) }
 
     func withDifferences() async throws -> Int {
-        try await Hub.checkRelease(cluster.hub.id) { ($0.processes, $0.store) = ([Forum.self], store) }.withDifferences
+        let report = try await Hub.checkRelease(cluster.hub.id) { ($0.processes, $0.store) = ([Forum.self], store) }
+        return report.description.firstMatch(of: /Saved as differences: (\d+)/).flatMap { Int($0.1) } ?? 0
     }
 
     func expectWhole(posts: Int = 9) async throws {

@@ -38,8 +38,8 @@
 
         private static func claim(_ child: ChildID) -> OwnershipClaim {
             let time = UInt64(Date.now.timeIntervalSince1970 * 1_000) << 16
-            return OwnershipClaim(
-                child: child, epoch: Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1))), predecessor: nil)
+            let bytes = [time, 1].flatMap { withUnsafeBytes(of: $0.bigEndian, Array.init) }
+            return OwnershipClaim(child: child, epoch: Epoch(bytes: bytes) ?? .none, predecessor: nil)
         }
 
         private static func percentile(of name: String, in store: PostgresStore, beside leases: [any OwnershipLease])
