@@ -36,16 +36,11 @@ struct DemoSpike: Codable, Hashable, Sendable {
 
     private static func capacity(of renderers: [Renderer], for time: Duration) async -> Int {
         let begun = ContinuousClock.now
-        let answers = await withTaskGroup(of: Int.self) { group in
-            for _ in 0..<32 {
-                group.addTask {
-                    var answers = 0
-                    while .now < begun + time { if await call(oneOf: renderers) == nil { answers += 1 } }
-                    return answers
-                }
-            }
-            return await group.reduce(0, +)
-        }
+        let answers = await (0..<32).concurrentMap { _ in
+            var answers = 0
+            while .now < begun + time { if await call(oneOf: renderers) == nil { answers += 1 } }
+            return answers
+        }.reduce(0, +)
         return Int(Double(answers) / (begun.duration(to: .now) / .seconds(1)))
     }
 

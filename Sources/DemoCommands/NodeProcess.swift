@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Foundation
+internal import ProcessHub
 internal import phubSupport
 
 /// A node of the demo as its parent sees it: an operating-system process that ends when its standard input closes.
@@ -48,16 +49,8 @@ final class NodeProcess: Sendable {
     ///
     /// - Throws: ``Failure`` if the node failed, ended or kept silent for 45 s.
     func hear<T: Sendable>(_ pick: @escaping @Sendable (DemoNews) -> T?) async throws -> T {
-        try await withThrowingTaskGroup(of: T.self) { group in
-            group.addTask { try await self.next(pick) }
-            group.addTask {
-                try await Task.sleep(for: .seconds(45))
-                throw Failure(description: "node \(self.name) did not respond for 45 s")
-            }
-            defer { group.cancelAll() }
-            guard let heard = try await group.next() else { throw CancellationError() }
-            return heard
-        }
+        if let heard = try await limited(to: .seconds(45), { try await self.next(pick) }) { return heard }
+        throw Failure(description: "node \(name) did not respond for 45 s")
     }
 
     private func next<T>(_ pick: (DemoNews) -> T?) async throws -> T {

@@ -14,19 +14,12 @@ package struct TimersAnswer: Codable, Sendable {
     package var timers: [Row]
 
     init(of hubs: [Hub]) async {
-        let rows = await withTaskGroup(of: [Row].self, returning: [Row].self) { group in
-            for hub in hubs {
-                for id in await hub.nextDue() {
-                    group.addTask {
-                        guard let pending = try? await hub.pending(of: id) else { return [] }
-                        return ShownPending(pending).timers.map {
-                            Row(hub: hub.id.rawValue, id: id.rawValue, timer: $0)
-                        }
-                    }
-                }
-            }
-            return await group.reduce(into: []) { $0 += $1 }
-        }
+        var due: [(Hub, ChildID)] = []
+        for hub in hubs { due += await hub.nextDue().map { (hub, $0) } }
+        let rows = await due.concurrentMap { hub, id -> [Row] in
+            guard let pending = try? await hub.pending(of: id) else { return [] }
+            return ShownPending(pending).timers.map { Row(hub: hub.id.rawValue, id: id.rawValue, timer: $0) }
+        }.joined()
         let sorted = rows.sorted { ($0.timer.nextAttempt, $0.id) < ($1.timer.nextAttempt, $1.id) }
         timers = Array(sorted.prefix(AdminLimits.pageLength))
     }

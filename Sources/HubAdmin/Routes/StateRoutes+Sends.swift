@@ -100,12 +100,8 @@ extension StateRoutes {
 
 extension [Hub] {
     func countDeadLetters() async -> Int? {
-        await withTaskGroup(of: Int?.self) { group in
-            for hub in self { group.addTask { await hub.countDeadLetters() } }
-            var sum: Int?
-            for await case let count? in group { sum = (sum ?? 0) + count }
-            return sum
-        }
+        let counts = await concurrentMap { await $0.countDeadLetters() }.compactMap(\.self)
+        return counts.isEmpty ? nil : counts.reduce(0, +)
     }
 
     /// The stuck sends, the longest stuck first. Sends to system processes are left out: they cannot be given up, and a
@@ -113,14 +109,10 @@ extension [Hub] {
     ///
     /// - Returns: also a member that did not answer.
     func stuckSends(seconds: Int = AdminLimits.stuckSeconds) async -> (sends: [(Hub, StuckSend)], silent: NodeName?) {
-        await withTaskGroup(of: (Hub, (sends: [StuckSend], silent: NodeName?)).self) { group in
-            for hub in self { group.addTask { (hub, await hub.knownStuckSends(atLeast: .seconds(seconds))) } }
-            var (all, silent) = ([(Hub, StuckSend)](), NodeName?.none)
-            for await (hub, found) in group {
-                all += found.sends.filter { !$0.send.receiver.child.isSystem }.map { (hub, $0) }
-                silent = silent ?? found.silent
-            }
-            return (all.sorted { $0.1.time > $1.1.time }, silent)
+        let found = await concurrentMap { (hub: $0, known: await $0.knownStuckSends(atLeast: .seconds(seconds))) }
+        let all = found.flatMap { hub, known in
+            known.sends.filter { !$0.send.receiver.child.isSystem }.map { (hub, $0) }
         }
+        return (all.sorted { $0.1.time > $1.1.time }, found.compactMap(\.known.silent).first)
     }
 }

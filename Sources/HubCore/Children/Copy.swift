@@ -58,12 +58,6 @@ package struct KnownCopy: Equatable, Sendable {
     package var node: NodeName
     package var incarnation: Incarnation
     package var copy: Copy
-
-    package init(node: NodeName, incarnation: Incarnation, copy: Copy) {
-        self.node = node
-        self.incarnation = incarnation
-        self.copy = copy
-    }
 }
 
 extension Copy {

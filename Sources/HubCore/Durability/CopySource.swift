@@ -16,8 +16,6 @@ package struct CopySource: Equatable, Sendable {
         package var wake: Instant?
 
         package init() {}
-
-        package var isEmpty: Bool { self == Step() }
     }
 
     private struct Taken: Hashable, Sendable {

@@ -104,6 +104,7 @@ package struct Mailbox: Hashable, Sendable {
     package var isOpen: Bool { if case .open = phase { true } else { false } }
     package var isSealed: Bool { if case .sealed = phase { running.isEmpty } else { false } }
     package var isSuspended: Bool { if case .suspended = phase { true } else { false } }
+    package var isStopped: Bool { if case .stopped = phase { true } else { false } }
     package var movedTo: Route? {
         if case .moved(let route) = phase { route } else { nil }
     }

@@ -31,11 +31,6 @@ struct Seed: Hashable {
     /// When discovery last returned it; `nil` for a configured seed, which never expires.
     var foundAt: Instant?
 
-    init(address: PeerAddress, foundAt: Instant? = nil) {
-        self.address = address
-        self.foundAt = foundAt
-    }
-
     /// Whether waiting for this seed is pointless: it is this node's own address, or has refused two dials.
     var isFutile: Bool { isOwn || refusals >= 2 }
 }

@@ -8,13 +8,6 @@ package struct Roster: Equatable, Sendable {
     /// Sorted by name.
     package var entries: [Entry]
 
-    package init(node: NodeName, incarnation: Incarnation, status: MembershipStatus, entries: [Entry]) {
-        self.node = node
-        self.incarnation = incarnation
-        self.status = status
-        self.entries = entries
-    }
-
     package struct Entry: Equatable, Sendable {
         package var member: Member
         package var state: State

@@ -287,7 +287,4 @@ extension DecidedChunks {
         if abandoned.count >= Limits.abandonedOperations { abandoned.removeFirst() }
         abandoned.append(operation)
     }
-
-    /// Takes back ``abandon(_:)``.
-    package mutating func resume(_ operation: RequestID) { abandoned.removeAll { $0 == operation } }
 }

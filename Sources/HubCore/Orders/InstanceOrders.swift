@@ -58,11 +58,6 @@ package struct StartOrder: Equatable, Sendable {
 package struct RenewOrder: Equatable, Sendable {
     package var instance: InstanceID
     package var epoch: Epoch
-
-    package init(instance: InstanceID, epoch: Epoch) {
-        self.instance = instance
-        self.epoch = epoch
-    }
 }
 
 package struct OpenOrder: Equatable, Sendable {

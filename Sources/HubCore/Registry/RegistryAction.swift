@@ -29,10 +29,4 @@ package struct RecordedEntry: Equatable, Sendable {
     package var slot: Slot
     package var stamp: Stamp
     package var position: LogPosition
-
-    package init(slot: Slot, stamp: Stamp, position: LogPosition) {
-        self.slot = slot
-        self.stamp = stamp
-        self.position = position
-    }
 }

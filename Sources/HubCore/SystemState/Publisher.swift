@@ -29,8 +29,6 @@ package struct Publisher: Sendable {
 
     package init(after inherited: EventCursor) { self.inherited = inherited }
 
-    package var isEmpty: Bool { followers.isEmpty }
-
     /// Handles a subscription's request: adds the subscription if it is new, and queues the answer.
     ///
     /// - Parameters:

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import ProcessHub
+
 /// The name of a Swift type in TypeScript, and the quoting of all other names.
 ///
 /// A nested type keeps its dots, as in `Cart.Item`. Generic arguments are joined to the name, as in `Page_Note`. A

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// The sparse index of a *table*, a file of records sorted by key: the offset and first key of each block, about 60
 /// bytes per 8 KiB of records. The index follows the records in the file and is kept in memory.
 struct BlockIndex: Sendable {

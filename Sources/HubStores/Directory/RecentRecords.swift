@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// The in-memory index of a `DirectoryStore`'s journals, the append-only files that take new records. It has the
 /// locations of the records that are not yet merged into a sorted table. Their values stay on disk.
 struct RecentRecords: Sendable {

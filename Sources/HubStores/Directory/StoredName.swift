@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// The file name of a journal, to which a `DirectoryStore` appends records, or of a table, into which it merges them.
 /// File numbers grow and are never reused.
 ///

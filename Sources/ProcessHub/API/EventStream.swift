@@ -59,15 +59,7 @@ public struct EventStream<Value: Sendable>: AsyncSequence, Sendable {
 
     /// Like `beginning()`, but returns `nil` after `time`, for example while the process has no host.
     package func beginning(within time: Duration) async -> EventCursor? {
-        await withTaskGroup(of: EventCursor?.self) { group in
-            group.addTask { await beginning() }
-            group.addTask {
-                try? await Task.sleep(for: time)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next().flatMap { $0 }
-        }
+        (try? await limited(to: time) { await beginning() }) ?? nil
     }
 
     /// Returns the stream's events one by one.

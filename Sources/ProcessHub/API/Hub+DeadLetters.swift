@@ -131,26 +131,19 @@ extension Hub {
 
     /// The stuck sends of the members that answer, and a member that does not.
     package func knownStuckSends(atLeast time: Duration) async -> (sends: [StuckSend], silent: NodeName?) {
-        await withTaskGroup(of: (NodeName, SystemStateMessage?).self) { group in
-            for member in members {
-                group.addTask {
-                    let answer = await self.runtime.handler.systemStates.ask(member.name, within: Limits.pauseLimit * 2)
-                    {
-                        .stuckAsked(request: $0, time)
-                    }
-                    return (member.name, answer)
-                }
-            }
-            var (all, silent) = ([StuckSend](), NodeName?.none)
-            for await (member, answer) in group {
-                guard case .stuck(_, let sends, let times)? = answer else {
-                    silent = member
-                    continue
-                }
-                all += zip(sends, times).map { StuckSend(sender: $0.sender ?? "", send: PendingSend($0), time: $1) }
-            }
-            return (all.sorted { $0.time > $1.time }, silent)
+        let systemStates = runtime.handler.systemStates
+        let answers = await members.map(\.name).concurrentMap { member in
+            (member, await systemStates.ask(member, within: Limits.pauseLimit * 2) { .stuckAsked(request: $0, time) })
         }
+        var (all, silent) = ([StuckSend](), NodeName?.none)
+        for (member, answer) in answers {
+            guard case .stuck(_, let sends, let times)? = answer else {
+                silent = member
+                continue
+            }
+            all += zip(sends, times).map { StuckSend(sender: $0.sender ?? "", send: PendingSend($0), time: $1) }
+        }
+        return (all.sorted { $0.time > $1.time }, silent)
     }
 
     /// Gives up a stuck send unless its next attempt succeeds, and waits until the sends behind it can go on.

@@ -58,12 +58,8 @@ package struct JobStatus: Sendable {
 extension Hub {
     /// The status of every job and backfill that any member declares, sorted by name. Wakes none of their entities.
     package func jobs() async -> [JobStatus] {
-        await withTaskGroup(of: JobStatus.self) { group in
-            for name in await jobNames() { group.addTask { await self.status(ofJob: name) } }
-            var all = await backfills()
-            for await status in group { all.append(status) }
-            return all.sorted { $0.name < $1.name }
-        }
+        async let jobs = jobNames().concurrentMap { await self.status(ofJob: $0) }
+        return await (backfills() + jobs).sorted { $0.name < $1.name }
     }
 
     package func jobNames() async -> Set<String> {

@@ -17,20 +17,15 @@ extension Hub {
         let user = id.description.capped(bytes: Limits.shownBytes)
         let systemStates = runtime.handler.systemStates
         let members = Set(runtime.members.map(\.name)).union([systemStates.calls.name])
-        let silent = await withTaskGroup(of: [NodeName].self) { group in
-            for member in members {
-                group.addTask {
-                    let (time, attempts) = Limits.reauthorization
-                    let answer = await systemStates.questions.ask(member, within: time, attempts: attempts) {
-                        // A connection that is closed or full may work at the next attempt.
-                        systemStates.send(.reauthorize(user: user, request: $0), to: member)
-                        return true
-                    }
-                    return answer == nil ? [member] : []
-                }
+        let silent = await members.concurrentMap { member -> NodeName? in
+            let (time, attempts) = Limits.reauthorization
+            let answer = await systemStates.questions.ask(member, within: time, attempts: attempts) {
+                // A connection that is closed or full may work at the next attempt.
+                systemStates.send(.reauthorize(user: user, request: $0), to: member)
+                return true
             }
-            return await group.reduce([], +)
-        }
+            return answer == nil ? member : nil
+        }.compactMap(\.self)
         if silent.isEmpty { return }
         let names = silent.sorted().map(\.rawValue).joined(separator: ", ")
         throw HubError(.deadlineExceeded, "the user's streams may still be open on \(names)", outcome: .unknown)

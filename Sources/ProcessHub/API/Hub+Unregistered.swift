@@ -81,29 +81,21 @@ extension Hub {
         -> Unregistered
     {
         guard runtime.hasUnregistered else { return Unregistered() }
-        return await withTaskGroup(of: (NodeName, UnregisteredQuery.Page?).self) { group in
-            // Ask only `member` if it is given, and never this node.
-            for name in members.map(\.name) where name != node.name && name == member ?? name {
-                group.addTask {
-                    (
-                        name,
-                        try? await self.node.ask(name, .unlisted(self.id, query), within: time)
-                            as UnregisteredQuery.Page
-                    )
-                }
-            }
-            var found = Unregistered()
-            for await (name, page) in group {
-                if page == nil { found.silent = name }
-                found.total &+= page?.total ?? 0
-                for row in page?.rows ?? [] {
-                    let host = row.epoch.map { ChildHost(Route(node: name, epoch: $0)) }
-                    var entry = RegistryEntry(id: row.id, kind: row.kind, host: host)
-                    entry.isUnregistered = true
-                    found.entries.append(entry)
-                }
-            }
-            return found
+        let asked = members.map(\.name).filter { $0 != node.name && $0 == member ?? $0 }
+        let pages = await asked.concurrentMap { name -> (NodeName, UnregisteredQuery.Page?) in
+            (name, try? await self.node.ask(name, .unlisted(self.id, query), within: time) as UnregisteredQuery.Page)
         }
+        var found = Unregistered()
+        for (name, page) in pages {
+            if page == nil { found.silent = name }
+            found.total &+= page?.total ?? 0
+            for row in page?.rows ?? [] {
+                let host = row.epoch.map { ChildHost(Route(node: name, epoch: $0)) }
+                var entry = RegistryEntry(id: row.id, kind: row.kind, host: host)
+                entry.isUnregistered = true
+                found.entries.append(entry)
+            }
+        }
+        return found
     }
 }

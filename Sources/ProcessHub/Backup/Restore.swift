@@ -302,14 +302,9 @@ final class Restore {
     private func save(_ batches: [(hub: HubID, bytes: [UInt8])]) async throws {
         let site = site
         let existing = options.existing
-        let results = await withThrowingTaskGroup(of: Int.self) { group in
-            for (hub, bytes) in batches {
-                let claim = claim(on: hub)
-                group.addTask { try await site.restore(.save, bytes, into: hub, existing, as: claim) }
-            }
-            var results: [Result<Int, any Error>] = []
-            while let result = await group.nextResult() { results.append(result) }
-            return results
+        let results = await batches.map { ($0.hub, $0.bytes, claim(on: $0.hub)) }.concurrentResults {
+            hub, bytes, claim in
+            try await site.restore(.save, bytes, into: hub, existing, as: claim)
         }
         count += results.reduce(0) { $0 + ((try? $1.get()) ?? 0) }
         for case .failure(let error) in results { throw error }

@@ -47,21 +47,16 @@ extension Hub {
                 }
                 return next == nil
             }
-            let entities = await withTaskGroup(of: RevertedEntity?.self) { group in
-                for first in firsts {
-                    group.addTask {
-                        do {
-                            let verdict = try await Self.verdict(on: search, since: first, in: history, reader)
-                            return try await self.follow(verdict, for: first.child, search, isPreview: isPreview)
-                        } catch let error as HubError where error.code == .stale {
-                            return RevertedEntity(id: first.child.rawValue, skipped: PropertyReversal.changedAgain)
-                        } catch {
-                            return RevertedEntity(id: first.child.rawValue, failed: "\(error)")
-                        }
-                    }
+            let entities = await firsts.concurrentMap { first -> RevertedEntity? in
+                do {
+                    let verdict = try await Self.verdict(on: search, since: first, in: history, reader)
+                    return try await self.follow(verdict, for: first.child, search, isPreview: isPreview)
+                } catch let error as HubError where error.code == .stale {
+                    return RevertedEntity(id: first.child.rawValue, skipped: PropertyReversal.changedAgain)
+                } catch {
+                    return RevertedEntity(id: first.child.rawValue, failed: "\(error)")
                 }
-                return await group.reduce(into: [RevertedEntity]()) { if let entity = $1 { $0.append(entity) } }
-            }
+            }.compactMap(\.self)
             return (entities.sorted { $0.id < $1.id }, next)
         }
     }

@@ -32,12 +32,7 @@ extension HubRuntime {
     /// nothing to the result.
     @discardableResult
     func askMembers(_ question: StoreInquiry) async throws(HubError) -> [StoredState] {
-        let results = await withThrowingTaskGroup(of: [StoredState].self) { group in
-            for node in members.map(\.name) { group.addTask { try await self.askIfKnown(node, question) ?? [] } }
-            var results: [Result<[StoredState], any Error>] = []
-            while let result = await group.nextResult() { results.append(result) }
-            return results
-        }
+        let results = await members.concurrentResults { try await self.askIfKnown($0.name, question) ?? [] }
         do {
             return try results.flatMap { try $0.get() }
         } catch {
@@ -64,14 +59,9 @@ extension HubRuntime {
     private func answers<Answer: Sendable>(
         of members: [Member], _ ask: @escaping @Sendable (Member) async throws -> Answer
     ) async -> [Answer] {
-        await withTaskGroup(of: Answer?.self) { group in
-            for member in members {
-                group.addTask {
-                    try? await self.calls.deadlines.within(ObservationLimits.timeout) { try await ask(member) }?.get()
-                }
-            }
-            return await group.reduce(into: []) { if let answer = $1 { $0.append(answer) } }
-        }
+        await members.concurrentMap { member in
+            try? await self.calls.deadlines.within(ObservationLimits.timeout) { try await ask(member) }?.get()
+        }.compactMap(\.self)
     }
 
     func ask(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState] {

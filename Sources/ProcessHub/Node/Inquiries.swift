@@ -66,12 +66,8 @@ extension Node {
     func gather<Answer: Decodable & Sendable>(_ inquiry: Inquiry) async -> [NodeName: Answer] {
         let names = Set(members.map(\.name)).union([name])
         inquiries.silent.withLock { $0.formIntersection(names) }
-        return await withTaskGroup(of: (NodeName, Answer?).self) { group in
-            for member in names { group.addTask { (member, try? await self.ask(member, inquiry)) } }
-            var answers: [NodeName: Answer] = [:]
-            for await (member, answer) in group { answers[member] = answer }
-            return answers
-        }
+        let answers = await names.concurrentMap { ($0, try? await self.ask($0, inquiry) as Answer) }
+        return answers.reduce(into: [:]) { $0[$1.0] = $1.1 }
     }
 
     /// Asks one member, which may be this node.
@@ -172,10 +168,7 @@ extension Node {
     /// The samples of all members that answer, and of dead nodes, unordered and without duplicates.
     package func samples(after time: Int64) async -> Set<NodeSample> {
         let answers: [NodeName: [NodeSample]] = await gather(.samples(after: time, until: nil))
-        return await withTaskGroup(of: [NodeSample].self) { group in
-            for (member, newest) in answers { group.addTask { await self.completing(newest, of: member, after: time) } }
-            return await group.reduce(into: []) { $0.formUnion($1) }
-        }
+        return Set(await answers.concurrentMap { await self.completing($0.value, of: $0.key, after: time) }.joined())
     }
 
     /// Fetches, page by page, the older samples that did not fit into a member's first answer.

@@ -118,14 +118,9 @@ final class NodeComponents: Sendable {
     /// Moves the processes of all components off this node, which stays a member. Those that remain after `time` keep
     /// running.
     func empty(within time: Duration) async -> DrainReceipt {
-        await withTaskGroup(of: DrainReceipt.self) { group in
-            for component in all { group.addTask { await component.empty(within: time) } }
-            var receipt = DrainReceipt()
-            for await part in group {
-                receipt.moved += part.moved
-                receipt.failed += part.failed
-            }
-            return receipt
+        await all.concurrentMap { await $0.empty(within: time) }.reduce(into: DrainReceipt()) { receipt, part in
+            receipt.moved += part.moved
+            receipt.failed += part.failed
         }
     }
 

@@ -34,7 +34,9 @@ struct AdminClient: Sendable {
         let answer: AdminExchange.Answer
         do {
             answer = try await Progress.showing("asking \(target.name)") {
-                try await limited(to: time) { try await AdminExchange(target).perform(request) }
+                let answer = try await limited(to: time) { try await AdminExchange(target).perform(request) }
+                guard let answer else { throw CancellationError() }
+                return answer
             }
         } catch let failure as AdminExchange.Failure {
             throw fault(failure, after: method)

@@ -24,18 +24,3 @@ enum Progress {
         return try result.get()
     }
 }
-
-func limited<Result: Sendable>(
-    to time: Duration, _ work: @escaping @Sendable () async throws -> Result
-) async throws -> Result {
-    try await withThrowingTaskGroup(of: Result?.self) { group in
-        group.addTask { try await work() }
-        group.addTask {
-            try await Task.sleep(for: time)
-            return nil
-        }
-        defer { group.cancelAll() }
-        guard let first = try await group.next(), let result = first else { throw CancellationError() }
-        return result
-    }
-}

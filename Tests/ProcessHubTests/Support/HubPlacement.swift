@@ -20,7 +20,7 @@ extension Hub {
         let child = Child(type, id: id, arguments, metadata: metadata, tags: tags)
         try ChildRules.check(child)
         try await node.lifecycle.untilRunning(atMost: Limits.operationDeadline)
-        if let epoch, !node.observe(epoch) {
+        if let epoch, !node.calls.observe(epoch) {
             throw HubError(.invalidConfiguration, "the epoch \(epoch) lies too far ahead", outcome: .notExecuted)
         }
         guard node.calls.table.instance(ProcessID(hub: self.id, child: id)) == nil else {
@@ -60,7 +60,7 @@ extension Hub {
     /// Takes note of where a child is activated. A lower epoch than the one known changes nothing, nor does one that lies
     /// more than a year ahead.
     func learn(_ id: ChildID, kind: ProcessKind, at route: Route?) {
-        if let route, !node.observe(route.epoch) { return }
+        if let route, !node.calls.observe(route.epoch) { return }
         let content = ReadRow.Content.desired(kind, metadata: [:], tags: [], hosts: route.map { [$0] } ?? [])
         node.calls.sender.publish([ReadRow(child: id, content: content)], of: self.id)
     }

@@ -31,7 +31,7 @@ private struct OwnStore: HubStore {
     var isShared: Bool { true }
 
     func write(_ records: [StoredRecord]) -> Set<StoredRecord.Key> { base.write(records) }
-    func delete(_ records: [StoredRecord]) -> Bool { base.delete(records) }
+    func delete(_ records: [StoredRecord]) async -> Bool { await base.delete(records) }
     func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] { base.read(keys) }
 
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
