@@ -14,7 +14,7 @@ extension DurabilityMachine {
         if let sealing = stream.move.sealing.take() { effects.append(.labelled(sealing.ticket, nil)) }
         if !stream.replies.isEmpty { effects.append(.release(id, stream.replies.map(\.ticket), .ended)) }
         stream.replies = []
-        stream.isEnded = true
+        stream.phase = .ended(wasStopping: stream.isStopping)
         offerRow(&stream)
         // Erase up to this instance's own epoch. The stop's tombstone does not cover an instance that started here
         // after the stop, before this node heard of it.

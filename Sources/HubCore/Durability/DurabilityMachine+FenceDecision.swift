@@ -146,7 +146,7 @@ extension DurabilityMachine {
                     let victory = machine.victory(of: stream, over: rivals, among: fence.found)
                 else {
                     machine.close(number)
-                    stream.isErased = choice.winner == nil
+                    stream.status = .outdated(isErased: choice.winner == nil)
                     return machine.outdate(&stream)
                 }
                 resolving.choice = victory

@@ -48,7 +48,7 @@ extension DurabilityMachine {
         // The instance is not known to be the current one. Its unacknowledged changes must not move, because they could
         // outweigh another state's acknowledged ones.
         let hasUnacknowledgedTurns = stream.policy.isSynchronous && stream.differs(state)
-        let mayMove = stream.status != .outdated && state.mailbox.epoch == stream.epoch && !hasUnacknowledgedTurns
+        let mayMove = !stream.status.isOutdated && state.mailbox.epoch == stream.epoch && !hasUnacknowledgedTurns
         effects.append(.labelled(sealing.ticket, mayMove ? withBranchedLineage(state, &stream) : nil))
     }
 

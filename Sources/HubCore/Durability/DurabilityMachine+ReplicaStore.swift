@@ -110,7 +110,7 @@ extension DurabilityMachine {
             let copy = FoundCopy(state: withBranchedLineage(last, &stream), number: afterAllSnapshots, child: spec)
             replicaCache.addPossibleFork(copy, of: child)
         }
-        if stream.status == .outdated { replicaCache.notePossibleFork(of: child, on: node) }
+        if stream.status.isOutdated { replicaCache.notePossibleFork(of: child, on: node) }
         offerPossibleForks(of: child)
         watchReplicaCache()
     }

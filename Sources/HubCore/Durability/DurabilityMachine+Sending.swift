@@ -72,7 +72,7 @@ extension DurabilityMachine {
             current[stream.child.id] = stream.id
         }
         stream.source.renewed()
-        guard stream.policy.hasState, stream.status != .outdated else { return }
+        guard stream.policy.hasState, !stream.status.isOutdated else { return }
         close(stream.fence.number)
         stream.status = .fencing
         stream.fence.wasInDoubt = true
@@ -139,7 +139,7 @@ extension DurabilityMachine {
 
     /// Stops the instance from saving because a higher epoch exists, until it gets a new epoch itself.
     mutating func outrank(_ stream: inout SnapshotStream, by epoch: Epoch) {
-        guard stream.policy.hasState, stream.status != .outdated, epoch > stream.epoch else { return }
+        guard stream.policy.hasState, !stream.status.isOutdated, epoch > stream.epoch else { return }
         close(stream.fence.number.take())
         // Tell the hub's machine only after a delay. If a successor is alive, it is in the registry by then, and the
         // hub ends this instance anyway.
@@ -150,7 +150,7 @@ extension DurabilityMachine {
     /// Has the instance restarted, because it may lack updates that another state has.
     mutating func outdate(_ stream: inout SnapshotStream) {
         close(stream.fence.number.take())
-        stream.status = .outdated
+        if !stream.status.isOutdated { stream.status = .outdated(isErased: false) }
         stream.timers.remindAt = now
         if stream.move.sealing != nil { endSealing(&stream) }
     }
@@ -385,16 +385,16 @@ extension DurabilityMachine {
 
     /// Tells the hub's machine, at intervals, that the instance needs a new epoch or a restart.
     mutating func remind(_ stream: inout SnapshotStream) {
-        if stream.status == .outdated { failReplies(&stream, .ended) }
+        if stream.status.isOutdated { failReplies(&stream, .ended) }
         guard !stream.isEnded else { return }
         if stream.timers.remindAt <= now {
             stream.timers.remindAt = now.advanced(by: Limits.settleTime)
             // An instance that is ending gets no new epoch, so its last save would only time out.
-            if stream.isStopping || stream.isEnding { failReplies(&stream, .ended) }
+            if stream.phase != .running { failReplies(&stream, .ended) }
             if case .outranked(let epoch) = stream.status {
                 effects.append(.outranked(stream.instance, by: epoch))
             } else {
-                effects.append(.outdated(stream.instance, isErased: stream.isErased))
+                effects.append(.outdated(stream.instance, isErased: stream.status == .outdated(isErased: true)))
             }
         }
         wake(&stream, at: stream.timers.remindAt)

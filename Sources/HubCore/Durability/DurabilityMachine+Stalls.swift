@@ -37,7 +37,7 @@ extension DurabilityMachine {
     private func awaited(by stream: SnapshotStream) -> String {
         guard placement.hasQuorum else { return ViewDoubt.noQuorum.awaited }
         if case .outranked = stream.status { return "a new epoch, or the end of a later instance" }
-        if stream.status == .outdated { return "its restart from a later state" }
+        if stream.status.isOutdated { return "its restart from a later state" }
         if let unsavable = stream.unsavable, unsavable.turns != nil {
             return "a state that can be saved: \(unsavable.why)"
         }

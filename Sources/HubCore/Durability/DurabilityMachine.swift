@@ -154,7 +154,7 @@ package struct DurabilityMachine: Machine {
         case .changed(let id, let turns): change(id) { $1.source.turnEnded(turns) }
         case .took(let id, let state, let turns, let isLast):
             change(id) { machine, stream in
-                stream.isEnding = isLast
+                if !stream.isStopping, !stream.isEnded { stream.phase = isLast ? .ending : .running }
                 machine.took(state, changed: turns, isLast: isLast, &stream)
             }
         case .notTaken(let id, let fault, let turns, let mayRevert):
@@ -165,7 +165,8 @@ package struct DurabilityMachine: Machine {
         case .replyWaits(let id, let ticket, let turns): deferReply(ticket, of: id, changed: turns)
         case .stopping(let id):
             change(id) { _, stream in
-                stream.isStopping = true; stream.policy.isSynchronous = true
+                stream.phase = stream.isEnded ? .ended(wasStopping: true) : .stopping
+                stream.policy.isSynchronous = true
             }
         case .failing(let id, let turns): keepFallback(of: id, changed: turns)
         case .suspended(let id): change(id) { $0.failReplies(&$1, .partitioned) }
@@ -321,7 +322,7 @@ extension DurabilityMachine {
 
     /// Whether an earlier process of the instance's id may have been stopped; `nil` until its first fence is decided.
     package func followsStop(_ id: SnapshotStreamID) -> Bool? {
-        guard let earlier = streams[id]?.lineage?.earlier else { return streams[id]?.status == .outdated ? true : nil }
+        guard let earlier = streams[id]?.lineage?.earlier else { return streams[id]?.status.isOutdated == true ? true : nil }
         return earlier.count >= Limits.earlierLineages || earlier.contains { $0.lineage == .stop }
     }
 

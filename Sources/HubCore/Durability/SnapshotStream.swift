@@ -5,7 +5,7 @@
 /// The count of finished turns is the version of a state. The logic that drives a stream is in
 /// `DurabilityMachine+Sending.swift`.
 ///
-/// The lists after an arrow are the statuses that can follow.
+/// The lists after an arrow are the cases that can follow.
 struct SnapshotStream: Sendable {
     enum Status: Equatable, Sendable {
         /// The first fence of its epoch is open. Nothing is saved or acknowledged. → serving, outranked, outdated
@@ -16,8 +16,23 @@ struct SnapshotStream: Sendable {
         case confirming
         /// This higher epoch was promised or saved. → fencing (renewed), or gone
         case outranked(Epoch)
-        /// A state was found that may have updates which the instance lacks. → gone
-        case outdated
+        /// A state was found that may have updates which the instance lacks. If `isErased`, its process was
+        /// stopped elsewhere, and no state is left. → gone
+        case outdated(isErased: Bool)
+
+        var isOutdated: Bool { if case .outdated = self { true } else { false } }
+    }
+
+    /// How near the instance is to its end. Each phase can have any status.
+    enum Phase: Equatable, Sendable {
+        /// → ending, stopping, ended
+        case running
+        /// The instance has given its last state, and only waits for that to be saved. → running, stopping, ended
+        case ending
+        /// The last state records the stop, so it differs from earlier snapshots even without a new turn. → ended
+        case stopping
+        /// The instance is gone. The stream stays only until its last state is saved. → gone
+        case ended(wasStopping: Bool)
     }
 
     /// A move's request for the state of the instance, which runs no more turns.
@@ -87,6 +102,7 @@ struct SnapshotStream: Sendable {
     let began: Instant
     var epoch: Epoch
     var status = Status.fencing
+    var phase = Phase.running
     var fence: FenceState
     var timers = Timers()
 
@@ -120,15 +136,6 @@ struct SnapshotStream: Sendable {
     var move = Move()
     /// The last snapshot of an instance that ended before its fence was decided.
     var last: HandedState?
-    /// The last state records that the process is stopped, so it differs from earlier snapshots even without a new
-    /// turn.
-    var isStopping = false
-    /// The instance has given its last state, and only waits for that to be saved.
-    var isEnding = false
-    /// The instance is outdated because its process was stopped elsewhere, and no state is left.
-    var isErased = false
-    /// The instance is gone. The stream stays only until its last state is saved.
-    var isEnded = false
 
     // For a shared store.
     var sharedStore = SharedStoreState()
@@ -152,6 +159,8 @@ struct SnapshotStream: Sendable {
     }
 
     var instance: InstanceID { InstanceID(child: child.id, epoch: epoch) }
+    var isEnded: Bool { if case .ended = phase { true } else { false } }
+    var isStopping: Bool { phase == .stopping || phase == .ended(wasStopping: true) }
 
     /// Whether a successor has shut the instance out, and it has changes that no copy has taken.
     var hasLostUnsavedChanges: Bool {
