@@ -219,17 +219,17 @@
                 let read = try await meter.measure {
                     for turn in 0..<10 {
                         try await room.put(Chat(score: Double(turn)))
-                        _ = try await other.runtime.sweepIndex()
+                        _ = try await other.runtime.timers.sweepIndex()
                     }
                 }
                 let unpaused = try await meter.measure {
-                    for _ in 0..<10 { _ = try await other.runtime.visit(0...0, isAll: true) }
+                    for _ in 0..<10 { _ = try await other.runtime.timers.visit(0...0, isAll: true) }
                 }
                 // The nodes' own sweeps may add a few reads.
                 #expect(read.states < 10 && unpaused.states >= 20, "\(read), \(unpaused)")
                 try await cluster.crash(host)
                 try await eventually {
-                    _ = try await other.runtime.sweepIndex()
+                    _ = try await other.runtime.timers.sweepIndex()
                     return other.runtime.isKnown("Room:a")
                 }
             }

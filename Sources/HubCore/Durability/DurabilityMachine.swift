@@ -322,7 +322,9 @@ extension DurabilityMachine {
 
     /// Whether an earlier process of the instance's id may have been stopped; `nil` until its first fence is decided.
     package func followsStop(_ id: SnapshotStreamID) -> Bool? {
-        guard let earlier = streams[id]?.lineage?.earlier else { return streams[id]?.status.isOutdated == true ? true : nil }
+        guard let earlier = streams[id]?.lineage?.earlier else {
+            return streams[id]?.status.isOutdated == true ? true : nil
+        }
         return earlier.count >= Limits.earlierLineages || earlier.contains { $0.lineage == .stop }
     }
 

@@ -62,7 +62,7 @@ extension Hub {
 
     package func isDeclared(backfill name: String) async -> Bool {
         if runtime.backfillNames.contains(name) { return true }
-        return await runtime.backfills(of: runtime.members).contains { $0.backfills.contains(name) }
+        return await runtime.inquiries.backfills(of: runtime.members).contains { $0.backfills.contains(name) }
     }
 
     private static func undeclared(_ name: String) -> HubError {
@@ -79,7 +79,7 @@ extension Hub {
 
     /// The status of every backfill that any member declares, as that of a job. Wakes no backfill's entity.
     func backfills() async -> [JobStatus] {
-        let members = await runtime.backfills(of: runtime.members)
+        let members = await runtime.inquiries.backfills(of: runtime.members)
         let names = Set(members.flatMap(\.backfills))
         if names.isEmpty { return [] }
         let read = await runtime.calls.deadlines.within(ObservationLimits.timeout) { () -> [JobStatus] in

@@ -72,7 +72,7 @@ extension Hub {
     /// - Returns: whether there was one.
     /// - Throws: ``HubError`` if a member or the store does not answer.
     @discardableResult
-    public func cancelRestore() async throws -> Bool { try await runtime.open(after: nil) }
+    public func cancelRestore() async throws -> Bool { try await runtime.restorer.open(after: nil) }
 
     /// Whether the process may be missing only because a restore has yet to write it.
     package func awaitsRestore(of child: ChildID) -> Bool { runtime.deliveries.restoreStatus.phase(of: child) != .open }
@@ -90,46 +90,40 @@ private struct OwnHub: BackupSite {
     var wall: WallTime { hub.runtime.calls.wall }
 
     func page(of _: HubID, after last: ChildID?) async throws -> BackupPage {
-        let page = try await hub.runtime.listing(after: last, withStates: true)
-        var entries: [BackupEntry] = []
-        for process in page.all {
-            var copy = process.copy
-            if let saved = copy { copy = await hub.runtime.compacted(saved, of: process.child) }
-            entries.append(BackupEntry(process.child, copy))
-        }
-        let batches = try BackupEntry.batches(of: entries)
-        return BackupPage(batches: batches, unreadable: page.unreadable, next: page.next)
+        try await hub.runtime.backups.page(after: last)
     }
 
     func existing(among ids: [ChildID], in _: HubID) async throws -> [ChildID] {
-        try await hub.runtime.existing(among: ids)
+        try await hub.runtime.restorer.existing(among: ids)
     }
 
     func pauseDeliveries(_ step: PauseStep, of _: HubID, for backup: UInt64) async throws {
-        try await hub.runtime.pauseDeliveries(step, for: backup)
+        try await hub.runtime.backups.pauseDeliveries(step, for: backup)
     }
 
     func allowsTransactions(_: HubID) -> Bool { hub.allowsTransactions }
 
     /// Keeps callers out of the hub for a restore, until `open` lets them in again.
     func close(_: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing {
-        try await hub.runtime.close(for: restore, options)
+        try await hub.runtime.restorer.close(for: restore, options)
     }
 
     func clear(_: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {
-        try await hub.runtime.clear(after: last, as: restore)
+        try await hub.runtime.restorer.clear(after: last, as: restore)
     }
 
-    func open(_: HubID, after restore: UInt64?) async throws -> Bool { try await hub.runtime.open(after: restore) }
+    func open(_: HubID, after restore: UInt64?) async throws -> Bool {
+        try await hub.runtime.restorer.open(after: restore)
+    }
 
     func restore(
         _ step: RestoreStep, _ batch: [UInt8], into _: HubID, _ existing: RestoreOptions.Existing, as restore: UInt64?
     ) async throws -> Int {
-        try await hub.runtime.restore(step, step == .start ? [] : entries(in: batch), existing, as: restore)
+        try await hub.runtime.restorer.restore(step, step == .start ? [] : entries(in: batch), existing, as: restore)
     }
 
     func compare(_ batch: [UInt8], with _: HubID, as restore: UInt64?) async throws -> RestoreComparison {
-        try await hub.runtime.compare(entries(in: batch), as: restore)
+        try await hub.runtime.restorer.compare(entries(in: batch), as: restore)
     }
 
     private func entries(in batch: [UInt8]) throws -> [BackupEntry] {

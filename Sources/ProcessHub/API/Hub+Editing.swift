@@ -41,7 +41,7 @@ extension Hub {
         guard let storage = runtime.storage else { return nil }
         let found = await runtime.calls.deadlines.within(ObservationLimits.timeout) { [runtime] in
             if storage.isShared { return try await storage.storedHeads(of: [child]).copies[child] }
-            return try await runtime.heads(of: [child])[child]?.winner
+            return try await runtime.listing.heads(of: [child])[child]?.winner
         }
         guard case .success(let copy?)? = found, copy.hasState else { return nil }
         return Int64(clamping: Clock.wallMilliseconds()) - copy.age.wholeNanoseconds / 1_000_000

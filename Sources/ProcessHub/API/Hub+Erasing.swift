@@ -111,14 +111,14 @@ extension Hub {
         case .eraseInDeadLetters: return try await ask(systemStates.deadLetters(for: child), for: erasure)
         case .deleteLeftovers:
             for letter in erasure.cancelledActivities { try await discard(deadLetter: letter.text) }
-            try await runtime.discardStatesSetAside(of: [child, child.drainer])
+            try await runtime.restorer.discardStatesSetAside(of: [child, child.drainer])
             // Ask all members too: this node may not know yet of a state that was just set aside. The time limit keeps
             // a silent member from blocking the erasure.
             _ = await runtime.calls.deadlines.within(min(time, Limits.pauseLimit)) {
-                try await self.runtime.askMembers(StoreInquiry(.discardAside, about: [child]))
+                try await self.runtime.inquiries.askMembers(StoreInquiry(.discardAside, about: [child]))
             }
             let raisesFence = sharedStore != nil && runtime.durability.settings.allowsTransactions
-            try await runtime.storedHistory?.erase(child, raisesFence: raisesFence)
+            try await runtime.histories.stored?.erase(child, raisesFence: raisesFence)
             guard let sharedStore else { break }
             // Wait until the tombstone is in the store: reads on this node also see tombstones that are not written
             // yet.
@@ -169,11 +169,11 @@ extension Hub {
 
     private func isDeclaredOrStored(_ kind: ProcessKind, of id: ChildID) async throws -> Bool {
         let question = StoreInquiry(.kinds, [KindQuestion(kind: kind, mustRun: true).row])
-        if try await !runtime.askMembers(question).isEmpty { return true }
+        if try await !runtime.inquiries.askMembers(question).isEmpty { return true }
         guard runtime.storage != nil else { return false }
         // The tombstone of an earlier erasure counts, so that it can be repeated.
-        if try await runtime.heads(of: [id])[id] != nil { return true }
-        return try await !runtime.storedEntities(of: kind, after: nil).all.isEmpty
+        if try await runtime.listing.heads(of: [id])[id] != nil { return true }
+        return try await !runtime.listing.storedEntities(of: kind, after: nil).all.isEmpty
     }
 
     /// Whether an erasure of this process would delete anything; `true` if that cannot be found out.
@@ -182,7 +182,7 @@ extension Hub {
         do {
             let copy = try await runtime.handler.systemStates.savedCopy(of: child, within: runtime.calls.callDeadline)
             if let copy, copy.hasState, !copy.state.isBlank { return true }
-            if try await runtime.storedHistory?.page(of: SegmentID.summaries(of: child), limit: 1).first != nil {
+            if try await runtime.histories.stored?.page(of: SegmentID.summaries(of: child), limit: 1).first != nil {
                 return true
             }
             return try await hasLeftovers(of: child)

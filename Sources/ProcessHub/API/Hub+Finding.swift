@@ -28,7 +28,7 @@ extension Hub {
     }
 
     /// Returns how many stored entities of the kind lacked index entries when this node last looked.
-    package func fieldGaps(of kind: ProcessKind) -> Int { runtime.state.withLock { $0.gaps[kind] ?? 0 } }
+    package func fieldGaps(of kind: ProcessKind) -> Int { runtime.fields.gaps(of: kind) }
 
     /// Runs a query, and adds the node on which each match is awake. Entities that cannot be read are left out and
     /// counted.
@@ -51,7 +51,7 @@ extension Hub {
         page: QueryPage<ListedEntity>, count: Int
     ) {
         let reader = try EntityReader(type, in: runtime)
-        let result = try await QueryRun(terms, reader, wantsStates: withStates, allowsGaps: true)
+        let result = try await QueryRun(terms, reader, in: runtime, wantsStates: withStates, allowsGaps: true)
             .result(within: Limits.queryDeadline)
         let items = result.items.map { key, contents in
             ListedEntity(

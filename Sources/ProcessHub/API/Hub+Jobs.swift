@@ -63,7 +63,7 @@ extension Hub {
     }
 
     package func jobNames() async -> Set<String> {
-        Set(await runtime.jobs(of: runtime.members).flatMap(\.jobs))
+        Set(await runtime.inquiries.jobs(of: runtime.members).flatMap(\.jobs))
     }
 
     /// Starts a run now, in addition to the scheduled runs.
@@ -89,7 +89,7 @@ extension Hub {
     func savedContents(of entity: ChildID) async throws -> FramedStateContents? {
         var copy = try await runtime.storedCopy(of: entity)
         if runtime.storage == nil, let host = nodeWithInstance(of: entity) {
-            copy = try await runtime.ask([(host, StoreInquiry(.live, about: [entity]))]).first?.first?.copy()
+            copy = try await runtime.inquiries.ask([(host, StoreInquiry(.live, about: [entity]))]).first?.first?.copy()
         }
         guard let copy, copy.hasState, !copy.state.isBlank else { return nil }
         return try FramedStateContents(copy.state)

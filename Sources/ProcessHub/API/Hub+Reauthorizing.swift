@@ -14,26 +14,12 @@ extension Hub {
     ///   members have ended their streams, and it is safe to call this again.
     public func reauthorize(user id: some CustomStringConvertible) async throws(HubError) {
         // No gateway admits a user with a longer id.
-        let user = id.description.capped(bytes: Limits.shownBytes)
-        let systemStates = runtime.handler.systemStates
-        let members = Set(runtime.members.map(\.name)).union([systemStates.calls.name])
-        let silent = await members.concurrentMap { member -> NodeName? in
-            let (time, attempts) = Limits.reauthorization
-            let answer = await systemStates.questions.ask(member, within: time, attempts: attempts) {
-                // A connection that is closed or full may work at the next attempt.
-                systemStates.send(.reauthorize(user: user, request: $0), to: member)
-                return true
-            }
-            return answer == nil ? member : nil
-        }.compactMap(\.self)
-        if silent.isEmpty { return }
-        let names = silent.sorted().map(\.rawValue).joined(separator: ", ")
-        throw HubError(.deadlineExceeded, "the user's streams may still be open on \(names)", outcome: .unknown)
+        try await runtime.reauthorizers.reauthorize(id.description.capped(bytes: Limits.shownBytes))
     }
 
     /// The secret with which the gateways of all nodes sign. See ``SigningKey``.
     package func signingSecret() async -> [UInt8] {
-        await runtime.signingSecret { [node, id] in
+        await runtime.signingKeys.secret { [node, id] in
             let answers: [NodeName: [SigningKey]] = await node.gather(.signingKey(id))
             return answers.values.flatMap(\.self)
         }
@@ -41,6 +27,6 @@ extension Hub {
 
     /// Registers a gateway's handler for `reauthorize(user:)`. The handler gets a user's id, and must not block.
     package func onReauthorization(_ endStreams: @escaping @Sendable (String) -> Void) {
-        runtime.handler.systemStates.reauthorizers.withLock { $0.append(endStreams) }
+        runtime.reauthorizers.handlers.withLock { $0.append(endStreams) }
     }
 }

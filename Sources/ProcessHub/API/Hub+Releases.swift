@@ -9,7 +9,7 @@ extension Hub {
     ///
     /// It is also `false` while this node is not ready or has no quorum, and for a moment after a node has joined. It does
     /// not prevent a later rollback. If one release has several builds, name it in ``HubConfiguration/release``.
-    public var isFullyDeployed: Bool { runtime.isFullyDeployed }
+    public var isFullyDeployed: Bool { runtime.deploys.isFullyDeployed }
 
     /// Reads everything in a hub's store with this program's code, to learn before a deploy which data the new release
     /// could not read.
@@ -49,7 +49,7 @@ extension Hub {
             if store != nil { configuration.store = MemoryStore() }
         }
         guard let store else { throw HubError(.invalidConfiguration, "hub \(id) has no store", outcome: .notExecuted) }
-        try HubRuntime.checkHistories(of: hub.runtime.kinds.compactMap(node.calls.kinds.plan(of:)), in: store)
+        try Histories.check(hub.runtime.kinds.compactMap(node.calls.kinds.plan(of:)), in: store)
         let report: ReleaseReport
         do {
             let readable = try await (store as? any ReadOnlyOpening)?.forReadingOnly() ?? store
@@ -74,7 +74,7 @@ extension Hub {
         }
         let releases = runtime.environment.releases
         releases.add(try await pages.shapes())
-        releases.start(runtime.shapes, at: node.mintEpoch())
+        releases.start(runtime.releases.shapes, at: node.mintEpoch())
         var stored = StoredProcesses(pages)
         var reader = ReleaseReader(runtime)
         // The processes checked since the last progress report, and the time of that report.

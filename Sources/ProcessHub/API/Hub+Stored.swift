@@ -53,7 +53,7 @@ extension Hub {
     package func storedPage(after last: ChildID?) async throws(HubError) -> (all: [StoredProcess], next: ChildID?) {
         let last = last == "" ? nil : last
         try last?.validate()
-        let page = try await runtime.listing(after: last, withStates: false)
+        let page = try await runtime.listing.page(after: last, withStates: false)
         // An entity that seems asleep may run on another node, which alone has it in its registry.
         let awake = Set(await unregistered(among: page.all.filter(\.isAsleep).map(\.child.id)).entries.map(\.id))
         return (
@@ -102,7 +102,7 @@ extension Hub {
         }
         let child = runtime.child(id) ?? Child(id: id, kind: kind)
         if let host = nodeWithInstance(of: id),
-            let copy = try await runtime.ask([(host, StoreInquiry(.live, about: [id]))]).joined().lazy
+            let copy = try await runtime.inquiries.ask([(host, StoreInquiry(.live, about: [id]))]).joined().lazy
                 .compactMap({ try? $0.copy() }).first
         {
             return try await inspect(copy, of: child, isLive: true)

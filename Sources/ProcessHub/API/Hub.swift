@@ -46,7 +46,7 @@ public final class Hub: Sendable {
         configuration.store = try configuration.store?.store(for: node.clusterName)
         var kinds: Set<ProcessKind> = []
         for type in configuration.processes { kinds.insert(try node.calls.kinds.register(type).kind) }
-        try HubRuntime.checkHistories(of: kinds.compactMap(node.calls.kinds.plan(of:)), in: configuration.store)
+        try Histories.check(kinds.compactMap(node.calls.kinds.plan(of:)), in: configuration.store)
         // The library's own processes deliver the pending messages of stopped processes, and keep undeliverable ones.
         let systemProcesses = try [
             node.calls.kinds.register(OutboxDrainer.self), node.calls.kinds.register(DeadLetterBox.self),
@@ -58,7 +58,7 @@ public final class Hub: Sendable {
         runtime = HubRuntime(
             id, configuration, kinds: kinds, instances: node.instances, clock: node.components.clock(of: id),
             distance: MembershipSettings.distance(roundTrip: node.network.roundTrip))
-        runtime.keepHistories(under: node.traits.labels["version"] ?? "")
+        runtime.histories.keep(under: node.traits.labels["version"] ?? "")
         try runtime.hooks.add(
             configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
                 + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)

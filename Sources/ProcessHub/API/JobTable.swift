@@ -91,7 +91,7 @@ final class JobTable: Sendable {
     }
 
     /// Whether a round of `declare()` calls has finished since the members last changed, successfully or not.
-    var hasTried: Bool { state.withLock { $0.last?.members } == hub?.runtime.membersForJobs }
+    var hasTried: Bool { state.withLock { $0.last?.members } == hub?.runtime.inquiries.membersForJobs }
 
     func start(in hub: Hub) {
         state.withLock { $0 = State(runtime: hub.runtime, node: hub.node) }
@@ -107,14 +107,14 @@ final class JobTable: Sendable {
     /// - Returns: the pause before the next check; `nil` if the hub has ended.
     private func declare() async -> Duration? {
         guard let hub, !hub.runtime.isOver else { return nil }
-        let members = hub.runtime.membersForJobs
+        let members = hub.runtime.inquiries.membersForJobs
         let last = state.withLock { $0.last }
         let restore = hub.runtime.deliveries.restoreStatus
         let isDue =
             last?.members != members || last?.isDeclared == false
             || (last?.restore != restore && restore.phase == .open)
         guard hub.runtime.isInformed, isDue else { return Limits.jobPollInterval }
-        let answers = await hub.runtime.jobs(of: members)
+        let answers = await hub.runtime.inquiries.jobs(of: members)
         let isDeclared = await withTaskGroup(of: Bool.self) { group in
             for name in backfills.keys { group.addTask { (try? await self.resume(backfill: name, in: hub)) != nil } }
             for name in jobs.keys {
@@ -139,7 +139,7 @@ final class JobTable: Sendable {
         let members = hub.runtime.members
         var answers = state.withLock { $0.backfills }
         if answers.count != members.count || !answers.allSatisfy({ members.contains($0.member) }) {
-            answers = await hub.runtime.backfills(of: members)
+            answers = await hub.runtime.inquiries.backfills(of: members)
             state.withLock { [answers] in $0.backfills = answers }
         }
         guard answers.count == members.count else {
@@ -176,8 +176,8 @@ final class JobTable: Sendable {
     ///   take the job's entity, the entity moves there.
     func checkIsRemoved(_ name: String) async throws {
         guard let hub else { throw CancellationError() }
-        let members = hub.runtime.membersForJobs
-        let answers = await hub.runtime.jobs(of: members)
+        let members = hub.runtime.inquiries.membersForJobs
+        let answers = await hub.runtime.inquiries.jobs(of: members)
         if JobPlacement.drops(name, after: answers, of: members) { return }
         let why: String
         switch JobPlacement(of: name, among: answers) {

@@ -87,22 +87,22 @@ extension HubProcess {
         }
     }
 
-    package nonisolated func listenToSignals() -> SignalListener { SignalListener(of: id.child, hubSystemStates) }
+    package nonisolated func listenToSignals() -> SignalListener { SignalListener(of: id.child, hubSignals) }
 
     /// Sends a user's signal to the followers of the process.
-    package nonisolated func passOn(_ signal: RawSignal) { hubSystemStates?.send(signal, of: id.child) }
+    package nonisolated func passOn(_ signal: RawSignal) { hubSignals?.send(signal, of: id.child) }
 
-    private nonisolated var hubSystemStates: SystemStateDriver? {
-        ((actorSystem.calls.home as? Node)?.components[id.hub] as? HubRuntime)?.handler.systemStates
+    private nonisolated var hubSignals: SignalDriver? {
+        ((actorSystem.calls.home as? Node)?.components[id.hub] as? HubRuntime)?.handler.signals
     }
 }
 
 extension Hub {
     package func listenToSignals(of child: ChildID) -> SignalListener {
-        SignalListener(of: child, runtime.handler.systemStates)
+        SignalListener(of: child, runtime.handler.signals)
     }
 
-    package func passOn(_ signal: RawSignal, of child: ChildID) { runtime.handler.systemStates.send(signal, of: child) }
+    package func passOn(_ signal: RawSignal, of child: ChildID) { runtime.handler.signals.send(signal, of: child) }
 
     /// Whether this node is too busy for signals.
     package var dropsSignals: Bool { node.calls.admissions.watch.lacksProcessor }

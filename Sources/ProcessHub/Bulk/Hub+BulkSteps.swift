@@ -21,7 +21,7 @@ extension Hub {
     {
         do {
             return try await patiently {
-                var run = try QueryRun(terms, reader, wantsStates: withStates, allowsGaps: true)
+                var run = try QueryRun(terms, reader, in: runtime, wantsStates: withStates, allowsGaps: true)
                 run.namedGaps = BulkLimits.unreadable
                 return try await run.result(within: Limits.queryDeadline)
             }

@@ -76,7 +76,7 @@ extension Hub {
     /// - Throws: if a new one has other data that may be its predecessor's.
     private func isLeft<E>(_ id: ChildID, since time: UInt64, _ reader: EntityReader<E>) async throws -> Bool {
         guard try await reader.exists(id) else { return true }
-        guard let history = runtime.storedHistory,
+        guard let history = runtime.histories.stored,
             let stop = try await usingStore({ try await history.stop(of: id, since: time &* 1_000_000) })
         else { return false }
         guard try await !hasLeftovers(of: id) else {

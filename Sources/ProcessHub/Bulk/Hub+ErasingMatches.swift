@@ -111,9 +111,9 @@ extension Hub {
         let (all, next) = try await patiently { () -> ([ChildID], ChildID?) in
             try await runtime.whenInformed()
             guard runtime.storage != nil else {
-                return (try await runtime.awakeEntities(of: kind).keys.filter { $0 > last ?? "" }.sorted(), nil)
+                return (try await runtime.listing.awakeEntities(of: kind).keys.filter { $0 > last ?? "" }.sorted(), nil)
             }
-            let page = try await runtime.storedEntities(of: kind, after: last)
+            let page = try await runtime.listing.storedEntities(of: kind, after: last)
             let own = page.all.filter {
                 let copies = StoredCopies($0.records)
                 guard let copy = copies.winner, !copies.isUnreadable else { return copies.isUnreadable }
@@ -134,7 +134,7 @@ extension Hub {
     )
         async throws -> Found
     {
-        guard let history = runtime.storedHistory else { return Found() }
+        guard let history = runtime.histories.stored else { return Found() }
         let kind = reader.table.set.kind
         let page = try await usingStore {
             try await history.entities(
@@ -168,7 +168,7 @@ extension Hub {
             return true
         }
         var failures = failed.map(BulkFailure.init)
-        if !runtime.hasWholeHistories, page.next == nil {
+        if !runtime.histories.areWhole, page.next == nil {
             let why =
                 "the stopped entities of \(kind) cannot all be found, because each node has a directory of its own"
             let error = HubError(.invalidConfiguration, why + ": erase them by their ids", outcome: .notExecuted)

@@ -72,7 +72,7 @@ package struct HistorySearch: Sendable {
         // Passes one entry to `take` if it matches, and returns whether to go on to older entries.
         func offer(_ step: PastStep) async -> Bool {
             let change = step.change
-            guard change.time >= runtime.historyStart(of: step.child) else { return false }
+            guard change.time >= runtime.histories.beginning(of: step.child) else { return false }
             if taken.count >= limit || taken.bytes >= HistoryLimits.page.bytes || Clock.elapsed() > end { next = last }
             guard next == nil else { return false }
             last = Self.cursor(after: change.time, in: SegmentID(step.child, start: change.segment))
@@ -81,7 +81,7 @@ package struct HistorySearch: Sendable {
             }
             return true
         }
-        try await runtime.readingHistory { history in
+        try await runtime.histories.read { history in
             switch scope {
             case .entity(let child):
                 try child.validate()

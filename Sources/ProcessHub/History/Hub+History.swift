@@ -62,7 +62,7 @@ extension Hub {
     /// Whether the entity's latest changes are missing from its history. Checked only for the first page of one entity.
     private func endsInGap(_ search: HistorySearch, _ reader: (any PastStateReader)?) async throws(HubError) -> Bool {
         guard case .entity(let child) = search.scope, search.cursor == nil,
-            let newest = try await runtime.readingHistory({ try await $0.steps(of: child, after: nil).first })
+            let newest = try await runtime.histories.read({ try await $0.steps(of: child, after: nil).first })
         else { return false }
         return await reader?.endsInGap(after: newest) == true
     }
@@ -85,7 +85,7 @@ extension Hub {
         entries: [ShownChange], next: String?, endsInGap: Bool
     ) {
         let isKept = search.kind.map(keepsHistory) == true
-        guard isKept || (runtime.storedHistory != nil && runtime.hasWholeHistories) else { return ([], nil, false) }
+        guard isKept || (runtime.histories.stored != nil && runtime.histories.areWhole) else { return ([], nil, false) }
         let reader = runtime.pastStateReader(of: search.kind)
         var entries: [ShownChange] = []
         let next = try await search.run(in: runtime) { step in

@@ -31,7 +31,7 @@ extension Hub {
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         let position = try search.position()
-        return try await runtime.readingHistory { history in
+        return try await runtime.histories.read { history in
             // For each entity of this page, the oldest segment that the release has written.
             var firsts: [SegmentID] = []
             var next: String?

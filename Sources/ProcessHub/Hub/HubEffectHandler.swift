@@ -15,8 +15,8 @@ internal import Synchronization
 /// registry with the members. `durability` saves states, and `systemStates` runs timers and sends.
 final class HubEffectHandler: Sendable {
     private let hub: HubID
-    private let instances: Instances
-    private let logger: Logger
+    let instances: Instances
+    let logger: Logger
     let owner: InstanceOwner
     private let state: MachineLink
     let sender: HubSender
@@ -46,6 +46,8 @@ final class HubEffectHandler: Sendable {
     /// `nil` unless the hub allows transactions.
     let transactions: Transactions?
     let systemStates: SystemStateDriver
+    let signals: SignalDriver
+    let lists: LiveLists
     let storage: HubStorage?
     let traps: HubTraps
     let authorityClient: AuthorityClient?
@@ -79,10 +81,13 @@ final class HubEffectHandler: Sendable {
             })
         // This cannot fail, because the configuration was validated.
         let activities = ActivityBoard((try? ActivityPlan.all(configuration.activities)) ?? [:], environment)
+        signals = SignalDriver(instances.calls) { _ = sender.send(now: .systemState($0), to: $1) }
+        lists = LiveLists(on: instances.calls.name, instances.calls.meters, logger)
         let systemStates = SystemStateDriver(
-            hub, instances, dispatcher, logger, overdueTimers: configuration.overdueTimers, activities: activities)
+            hub, instances, dispatcher, logger, overdueTimers: configuration.overdueTimers, activities: activities,
+            signals, lists)
         self.systemStates = systemStates
-        storage?.writer.bind(systemStates.lists)
+        storage?.writer.bind(lists)
         let durability = Durability(hub, settings, storage, instances, systemStates, logger, callbacks)
         let authorityClient = configuration.authority.map { authority in
             AuthorityClient(authority, for: hub, instances.calls, logger) { state.post($0) }
@@ -180,8 +185,11 @@ final class HubEffectHandler: Sendable {
         durability.willPublish(rows, isAwaited: !operations.isEmpty)
         calls.sender.publish(rows, of: hub)
         durability.published(rows)
+        for row in rows {
+            if case .stopped(let stop) = row.end { signals.change { $0.machine.stopped(row.child, at: stop?.stamp) } }
+        }
         systemStates.published(rows)
-        if storage == nil { systemStates.lists.changed(rows.map { ($0.child, .unknown) }) }
+        if storage == nil { lists.changed(rows.map { ($0.child, .unknown) }) }
         hooks.tell(news)
     }
 

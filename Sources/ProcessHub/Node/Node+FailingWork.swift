@@ -20,7 +20,7 @@ extension Node {
             calls.observatory.noteFailures(in: systemState, of: id, at: wall)
         }
         let lists = hubs.flatMap { hub in
-            hub.runtime.handler.systemStates.lists.failures.map { kind, failure in
+            hub.runtime.handler.lists.failures.map { kind, failure in
                 let id = ProcessID(hub: hub.id, child: ChildID(kind.rawValue))
                 return FailingWork(.list, of: id, "a list on \(name) is not live: \(failure.message)")
             }

@@ -45,9 +45,9 @@ extension Node {
                 Dictionary(uniqueKeysWithValues: (childCounts.running[name] ?? [:]).map { ($0.rawValue, $1) }))
         case .unreadable(let ids): return try encoded(ids.map { downtimeReport(of: $0).unreadable })
         case .downtimes(let ids): return try encoded(ids.map(downtimeReport))
-        case .due(let hub): return try encoded(await (components[hub] as? HubRuntime)?.nextDue() ?? [:])
+        case .due(let hub): return try encoded(await (components[hub] as? HubRuntime)?.timers.nextDue() ?? [:])
         case .signingKey(let hub):
-            return try encoded([await (components[hub] as? HubRuntime)?.knownSigningKey()].compactMap(\.self))
+            return try encoded([await (components[hub] as? HubRuntime)?.signingKeys.knownKey()].compactMap(\.self))
         case .failingWork(let entries):
             observatory.failingWork.withLock { for entry in entries { $0.update(entry) } }
             return try encoded(true)
@@ -109,7 +109,7 @@ extension Node {
             queues: Array(
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
             events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
-            orphans: Array(hubs.flatMap(\.runtime.refusedKinds).prefix(ObservationLimits.shownFailures)),
+            orphans: Array(hubs.flatMap(\.runtime.releases.refusedKinds).prefix(ObservationLimits.shownFailures)),
             activities: activities, overloads: calls.admissions.watch.current, strangers: nonMembers,
             methods: observatory.methods.withLock { $0 }.loads, releases: observatory.releases,
             failingWork: work.shown, moreFailingWork: work.more,

@@ -150,14 +150,14 @@ public final class Node: Service, Home {
     func likelyOwner(of id: ProcessID) -> NodeName? {
         (components[id.hub] as? HubRuntime)?.wakes.likelyOwner(of: id.child)
     }
-    func mayMixReleases(_ hub: HubID) -> Bool { (components[hub] as? HubRuntime)?.isFullyDeployed == false }
+    func mayMixReleases(_ hub: HubID) -> Bool { (components[hub] as? HubRuntime)?.deploys.isFullyDeployed == false }
     func allLack(_ method: MethodName, of kind: ProcessKind, in hub: HubID) -> Bool {
-        (components[hub] as? HubRuntime)?.allLack(method, of: kind) == true
+        (components[hub] as? HubRuntime)?.deploys.allLack(method, of: kind) == true
     }
     func move(_ id: ProcessID, toRun method: MethodName, of kind: ProcessKind, by end: Instant) async throws(HubError)
         -> Bool
     {
-        try await (components[id.hub] as? HubRuntime)?.move(id.child, toRun: method, of: kind, by: end) == true
+        try await (components[id.hub] as? HubRuntime)?.deploys.move(id.child, toRun: method, of: kind, by: end) == true
     }
     func recentRoute(of id: ProcessID, calledAt: Instant) -> Route? {
         (components[id.hub] as? HubRuntime)?.recentRoute(of: id.child, calledAt: calledAt)

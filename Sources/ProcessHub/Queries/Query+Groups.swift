@@ -55,7 +55,7 @@ extension Query {
         var counting: QueryRun<E>
         switch prepared {
         case .success(let run): counting = run
-        case .failure(let error): return LiveQuery(lists: runtime.handler.systemStates.lists, source: .failure(error))
+        case .failure(let error): return LiveQuery(lists: runtime.handler.lists, source: .failure(error))
         }
         counting.isLive = true
         // As for a plain count, few matches are also listed, so that the list knows its entities. They are listed first:

@@ -67,7 +67,7 @@ extension Query {
             if let columns { name += " \(try run.select(columns))" }
             return ListSource(name: name, subject: run.subject) { [run] () throws(HubError) in try await perform(run) }
         }
-        return LiveQuery(lists: runtime.handler.systemStates.lists, source: source)
+        return LiveQuery(lists: runtime.handler.lists, source: source)
     }
 }
 

@@ -125,7 +125,7 @@ public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not ch
         terms.cursor = cursor?.rawValue
         if let summed { terms.summed = try field(summed) }
         if let grouped { terms.grouped = try field(grouped) }
-        return try QueryRun(terms, reader, wantsStates: wantsStates, allowsGaps: allowsGaps)
+        return try QueryRun(terms, reader, in: runtime, wantsStates: wantsStates, allowsGaps: allowsGaps)
     }
 }
 

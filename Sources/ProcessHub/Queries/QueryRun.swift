@@ -17,7 +17,7 @@ internal import Synchronization
 ///    another `stateVersion`.
 /// 3. The gaps are read and decoded as in a scan, and so are matches that the index alone cannot decide.
 ///
-/// `HubRuntime+Fields.swift` backfills the gaps in the background. A query for some fields gets their entries in step 2,
+/// ``FieldFiller`` backfills the gaps in the background. A query for some fields gets their entries in step 2,
 /// and reads only the states for which those are not exact (`FieldSelection`).
 ///
 /// ``QueryMachine`` explains a match's place, and ``FieldSet`` explains flags.
@@ -49,6 +49,7 @@ struct QueryRun<E: Entity>: Sendable {
     }
 
     private let reader: EntityReader<E>
+    private let runtime: HubRuntime
     private var machine: QueryMachine<FoundState>
     private let wantsStates: Bool
     private let allowsGaps: Bool
@@ -69,13 +70,15 @@ struct QueryRun<E: Entity>: Sendable {
 
     var subject: ListSubject { machine.subject }
     var terms: QueryTerms { machine.terms }
-    private var runtime: HubRuntime { reader.runtime }
     private var kind: ProcessKind { machine.fields.kind }
     /// Whether the search itself must return all states. A later read might show half of a transaction.
     private var readsOneInstant: Bool { runtime.durability.settings.allowsTransactions }
 
-    init(_ terms: QueryTerms, _ reader: EntityReader<E>, wantsStates: Bool, allowsGaps: Bool) throws(HubError) {
+    init(_ terms: QueryTerms, _ reader: EntityReader<E>, in runtime: HubRuntime, wantsStates: Bool, allowsGaps: Bool)
+        throws(HubError)
+    {
         self.reader = reader
+        self.runtime = runtime
         self.wantsStates = wantsStates
         self.allowsGaps = allowsGaps
         machine = try QueryMachine(terms, of: reader.table.set)
@@ -130,7 +133,7 @@ struct QueryRun<E: Entity>: Sendable {
             throw failure(.invalidConfiguration, why)
         }
         var terms = terms
-        if let bound = terms.bound, runtime.fieldIndex == nil { terms.limit = bound.count }
+        if let bound = terms.bound, runtime.fields.index == nil { terms.limit = bound.count }
         while true {
             var run = self
             if terms.bound != nil { run.machine = try QueryMachine(terms, of: machine.fields) }
@@ -250,10 +253,10 @@ extension QueryRun {
     ///
     /// - Returns: `false` if no index can answer, so that the store must be scanned.
     private mutating func search() async throws -> Bool {
-        guard !machine.fields.shapes.isEmpty, let index = runtime.fieldIndex else { return false }
+        guard !machine.fields.shapes.isEmpty, let index = runtime.fields.index else { return false }
         var found = try await ask(index)
         // Wake the backfill, which closes the gaps.
-        if !found.answer.gaps.isEmpty { runtime.state.withLock { $0.gapsEncountered }.open() }
+        if !found.answer.gaps.isEmpty { runtime.fields.queryMetGaps() }
         if try await skipUnreadable(found.answer.gaps) { found = try await ask(index) }
         var widenings = 0
         while found.answer.gaps.count <= Limits.scannedEntities {
@@ -276,7 +279,7 @@ extension QueryRun {
             found = try await ask(index, widenings)
         }
         if machine.terms.isPlain { return false }
-        let left = max(runtime.state.withLock { $0.gaps[kind] } ?? 0, found.answer.gaps.count)
+        let left = max(runtime.fields.gaps(of: kind), found.answer.gaps.count)
         throw failure(
             .overloaded,
             "about \(left) entities lack one of its fields, which the hub is filling in. It cannot do that for a state "
@@ -340,7 +343,7 @@ extension QueryRun {
             let (attempt, answer) = try await runBest(of: plans, listing: stored.keys.map(fields.prefix), index)
             let plan = attempt.plan
             if let tag = plan.compound, try await !canReadAll(for: answer.gaps) {
-                runtime.state.withLock { $0.gapsEncountered }.open()
+                runtime.fields.queryMetGaps()
                 unfilled.append(tag)
                 continue
             }
@@ -514,7 +517,7 @@ extension QueryRun {
         var last = isPlain ? machine.lastChild : nil
         var seen = 0
         repeat {
-            let page = try await runtime.storedEntities(of: kind, after: last)
+            let page = try await runtime.listing.storedEntities(of: kind, after: last)
             for (id, records) in page.all where !(isPlain && machine.isFull) {
                 if try await read(id, in: records) { seen += 1 }
             }
@@ -525,7 +528,7 @@ extension QueryRun {
 
     /// Reads the states from the running instances. An entity that is busy, starting or moving is asked again.
     private mutating func scanInstances() async throws {
-        var hosts = try await runtime.awakeEntities(of: kind)
+        var hosts = try await runtime.listing.awakeEntities(of: kind)
         try check(size: hosts.count)
         let isPlain = machine.terms.isPlain
         var ahead = hosts.keys.filter { !isPlain || $0 > machine.lastChild ?? "" }.sorted()[...]
@@ -534,12 +537,12 @@ extension QueryRun {
             ahead = ahead.dropFirst(Limits.liveStates)
             while !waiting.isEmpty {
                 let hosted = waiting.compactMap { id in hosts[id].flatMap(\.self).map { (id: id, host: $0) } }
-                for (id, records) in try await runtime.liveStates(of: hosted) where waiting.remove(id) != nil {
+                for (id, records) in try await runtime.listing.liveStates(of: hosted) where waiting.remove(id) != nil {
                     try await read(id, in: records)
                 }
                 if waiting.isEmpty { break }
                 try await Task.sleep(for: Limits.declaredPollInterval)
-                hosts = try await runtime.awakeEntities(of: kind)
+                hosts = try await runtime.listing.awakeEntities(of: kind)
                 waiting.formIntersection(hosts.keys)
             }
         }
@@ -549,7 +552,7 @@ extension QueryRun {
     private func check(size: Int) throws(HubError) {
         guard size > Limits.scannedEntities, !machine.terms.isPlain else { return }
         let fix =
-            runtime.fieldIndex == nil
+            runtime.fields.index == nil
             ? "use the PostgreSQL store, which has an index" : "declare a field, so that the kind is indexed"
         throw failure(.tooLarge, "it would read more than \(Limits.scannedEntities) entities: \(fix)")
     }

@@ -173,11 +173,8 @@ extension SystemStateDriver {
 
     // MARK: What happens to subscriptions
 
-    /// Handles changes of the routing table: tells the subscriptions and signal listeners of moves, sleeps and stops.
+    /// Handles changes of the routing table: tells the subscriptions of moves, sleeps and stops.
     func published(_ rows: [ReadRow]) {
-        for row in rows {
-            if case .stopped(let stop) = row.end { changeSignals { $0.machine.stopped(row.child, at: stop?.stamp) } }
-        }
         let changed = state.withLock { state in
             state.subscriptions.current.isEmpty
                 ? []
@@ -207,8 +204,6 @@ extension SystemStateDriver {
 
     /// Handles a new connection to a peer. Messages may have been lost with the previous connection.
     func linked(_ peer: NodeName) {
-        changeSignals { $0.machine.linked() }
-        lists.tell { machine, _ in machine.linked(peer) }
         for subscription in state.withLock({ Array($0.subscriptions.all.values) }) {
             change(subscription) { $0.subscription.linked(peer, at: Clock.elapsed()) }
         }

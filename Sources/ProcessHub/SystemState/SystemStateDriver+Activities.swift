@@ -191,11 +191,11 @@ extension SystemStateDriver {
         running.watch()
         // The activity of an outbox drainer or an orphan has outlived its process, and so has no followers.
         if attempt.send.sender == nil, holder.orphan == nil {
-            changeSignals { $0.machine.begin(OutputSource(attempt), of: holder.child) }
+            signals.change { $0.machine.begin(OutputSource(attempt), of: holder.child) }
         }
         activities.track(attempt, of: holder) {
             // Followers keep the output until the process has the result.
-            defer { self.changeSignals { $0.machine.end(attempt.stamp, of: holder.child) } }
+            defer { self.signals.change { $0.machine.end(attempt.stamp, of: holder.child) } }
             let report = await running.lastReport()
             self.observe(report, from: running, of: holder.child)
             if let observed, report.end != .notBegun, report.isInterrupted != true, !self.calls.hasCrashed {
@@ -240,7 +240,7 @@ extension SystemStateDriver {
             calls: calls, hubID: hub, environment: activities.environment, inherited: attempt.send.call.checkpoint,
             output: { json in
                 guard running.progress.withLock({ $0.gaveOutput(at: Clock.elapsed()) }) else { return }
-                self.changeSignals { $0.machine.report(json, in: attempt.stamp, of: holder.child) }
+                self.signals.change { $0.machine.report(json, in: attempt.stamp, of: holder.child) }
             },
             keepCheckpoint: { bytes in
                 guard running.progress.withLock({ $0.made(checkpoint: bytes, at: Clock.elapsed()) }) else { return }

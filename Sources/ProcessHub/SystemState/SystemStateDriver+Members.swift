@@ -25,7 +25,6 @@ extension SystemStateDriver {
         case .unfollow(let child, let subscription):
             state.withLock { $0.publishers[child] }?.state.withLock { $0.publisher?.unfollow(subscription, of: peer) }
         case .events(let child, let slice): heard(slice, of: child, from: peer)
-        case .signals(let child, let message): changeSignals { $0.machine.received(message, of: child, from: peer) }
         case .journalAsked(let child, let request, let position):
             // Copying a large journal must not block the connection's thread.
             questions.answer(atMost: Limits.operations) {
@@ -38,11 +37,7 @@ extension SystemStateDriver {
             }
             send(
                 .owing(request: request, isOwed == true ? [child] : [], absent: isOwed == nil ? [child] : []), to: peer)
-        case .lists(let message): lists.tell { $0.received(message, from: peer, at: $1) }
-        case .reauthorize(let user, let request):
-            for endStreams in reauthorizers.withLock({ $0 }) { endStreams(user) }
-            send(.reauthorized(request: request), to: peer)
-        case .reauthorized(let request): questions.heard(message, to: request, from: peer)
+        case .signals, .lists, .reauthorize, .reauthorized: break  // The runtime passes them to their owners.
         case .cancelAttempt(let stamp): cancel(attempt: stamp)
         case .reporting(let send, let isDone): heard(reportOf: send, isDone: isDone, from: peer)
         case .stuckAsked(let request, let time): send(stuckSends(atLeast: time, request), to: peer)

@@ -70,10 +70,9 @@ final class SystemStateDriver: Sendable {
     let activities: ActivityBoard
     let deliveries = DeliveryPause()
     let state = Mutex(State())
-    let signals = Mutex(SignalBoard())
-    let lists: LiveLists
-    /// One function for each gateway, which ends the streams of the user with the given id.
-    let reauthorizers = Mutex<[@Sendable (String) -> Void]>([])
+    /// These two are told what processes and their activities do.
+    let signals: SignalDriver
+    private let lists: LiveLists
     /// This node's requests to other members that wait for an answer.
     let questions = Questions<SystemStateMessage>()
     let hooks: HookDispatcher
@@ -89,7 +88,7 @@ final class SystemStateDriver: Sendable {
 
     init(
         _ hub: HubID, _ instances: Instances, _ hooks: HookDispatcher, _ logger: Logger, overdueTimers: Int,
-        activities: ActivityBoard
+        activities: ActivityBoard, _ signals: SignalDriver, _ lists: LiveLists
     ) {
         self.hub = hub
         self.activities = activities
@@ -97,7 +96,7 @@ final class SystemStateDriver: Sendable {
         self.instances = instances
         self.hooks = hooks
         self.logger = logger
-        lists = LiveLists(on: instances.calls.name, instances.calls.meters, logger)
+        (self.signals, self.lists) = (signals, lists)
         alarms = Alarms(instances.calls)
         overdue = OverdueTimers(permits: overdueTimers, instances.calls.deadlines)
     }
@@ -145,8 +144,6 @@ final class SystemStateDriver: Sendable {
             return state
         }
         questions.giveUp()
-        lists.end()
-        changeSignals { $0.isOver = true }
         for subscription in last.subscriptions.all.values { subscription.abandon() }
     }
 }
@@ -158,6 +155,7 @@ extension SystemStateDriver: SystemStateDelegate {
 
     /// Tells the live queries that a process has changed.
     func changed(_ child: ChildID) { lists.changed([(child, .unknown)]) }
+    func send(_ signal: RawSignal, of child: ChildID) { signals.send(signal, of: child) }
     func register(_ child: ChildID) { callbacks?.register(child) }
 
     /// Handles an instance that has begun to serve: makes its events available to readers, and leases its presence
@@ -182,7 +180,7 @@ extension SystemStateDriver: SystemStateDelegate {
         } else {
             calls.observatory.noteFailures(in: systemState, of: id, at: wall)
         }
-        if isStopped { changeSignals { $0.machine.stopped(id.child, at: nil) } }
+        if isStopped { signals.change { $0.machine.stopped(id.child, at: nil) } }
         let isKept = state.withLock { state in
             if !state.isOver { state.orphans[ObjectIdentifier(systemState)] = systemState }
             state.missing[ObjectIdentifier(systemState)] = nil

@@ -11,9 +11,7 @@ extension Hub {
     /// What the hub is still doing on this node; `nil` if it is at rest.
     package var unfinishedWork: String? {
         guard let version = node.view?.version, runtime.isInformed else { return "it is synchronizing" }
-        if runtime.deploy.withLock({ !$0.releases.isComplete || $0.unpinningTasks > 0 }) {
-            return "it compares releases"
-        }
+        if !runtime.deploys.isAtRest { return "it compares releases" }
         if let work = runtime.driver.inspect({ $0.unfinishedWork(inView: version) }) { return work }
         if (try? runtime.environment.dependency(JobTable.self))?.hasTried == false { return "it declares its jobs" }
         return node.instances.hasEnded(id) ? nil : "an instance is starting or ending"
@@ -58,7 +56,7 @@ extension Hub {
     /// - Returns: whether there may have been any.
     package func wakeDueSleepers(isAwake: (ChildID) -> Bool) async -> Bool {
         guard runtime.readsIndex else { return false }
-        let pass = try? await runtime.visit(
+        let pass = try? await runtime.timers.visit(
             0...TimerIndexEntry.time(of: node.calls.wall), isAll: true, isAwake: isAwake)
         return pass.map { $0.hasWoken || $0.isIncomplete } ?? true
     }
@@ -131,7 +129,7 @@ extension Hub {
         let slots = runtime.handler.systemStates.offerSlots()
         var index: TimerIndex.Pass?
         if runtime.storage?.hasSleepers == true, runtime.isInformed, !runtime.isPartitioned {
-            index = try? await runtime.visit(0...UInt64(max(0, node.calls.wall)) / 1_000_000, isAll: true)
+            index = try? await runtime.timers.visit(0...UInt64(max(0, node.calls.wall)) / 1_000_000, isAll: true)
         }
         let next = [alarms.next, slots.next, index?.next.map { Int64(clamping: $0) &* 1_000_000 }].compactMap(\.self)
             .min()

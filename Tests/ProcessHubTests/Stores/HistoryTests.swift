@@ -268,12 +268,12 @@ struct HistoryTests {
             for key in ["ada", "bob"] { try await hub[Hero.self, key].earn(1) }
             try await withHistoryUser("bob") { try await hub[Hero.self, "bob"].quit() }
             try await cluster.advance(by: .seconds(7_000))
-            try await sweeper.sweepHistories()
+            try await sweeper.histories.sweep()
             #expect(try await story(of: "bob", in: hub) == ["earn(_:) code - 101", "(stop) user bob -"])
             try await cluster.advance(by: .seconds(1_500))
             #expect(try await story(of: "bob", in: hub) == [])
             try await cluster.advance(by: .seconds(1_000))
-            try await sweeper.sweepHistories()
+            try await sweeper.histories.sweep()
             #expect(records(of: hub).isEmpty)
 
             try await hub.stop("Hero:ada")
@@ -319,7 +319,7 @@ struct HistoryTests {
         try await run { cluster in
             for line in ["a", "b", "c"] { try await cluster.hub[Diary.self, "d"].add(line) }
             try await cluster.advance(by: .seconds(seconds))
-            try await cluster.hub(on: "a").runtime.sweepHistories()
+            try await cluster.hub(on: "a").runtime.histories.sweep()
             if let release {
                 try await cluster.addNode(traits: NodeTraits(labels: ["version": release]))
                 try await cluster.leave("a")
@@ -447,10 +447,10 @@ struct HistoryTests {
             let canary = setup(isRemoved ? ForgetfulHero.self : BriefHero.self)
             try await cluster.deploy { hub, node in (node == "b" ? setup() : canary)(&hub) }
             try await cluster.advance(by: .seconds(1_000))
-            try await cluster.hub(on: "a").runtime.sweepHistories()
+            try await cluster.hub(on: "a").runtime.histories.sweep()
             #expect(try await story(of: "ada", in: cluster.hub(on: "b")) == ["ruin() code - 0"])
             try await cluster.deploy(canary)
-            try await cluster.hub(on: "a").runtime.sweepHistories()
+            try await cluster.hub(on: "a").runtime.histories.sweep()
             #expect(records(of: cluster.hub).isEmpty)
         }
     }

@@ -13,7 +13,7 @@ struct LiveListsTests {
     func lostMember() async throws {
         try await withTestCluster(nodes: 2, store: .none) { _ in
         } body: { cluster in
-            let lists = try cluster.hub(on: "a").runtime.handler.systemStates.lists
+            let lists = try cluster.hub(on: "a").runtime.handler.lists
             let isFirst = Atomic(true)
             let source = ListSource(name: "stuck", subject: ListSubject("k")) { () throws(HubError) in
                 if isFirst.exchange(false, ordering: .relaxed) {

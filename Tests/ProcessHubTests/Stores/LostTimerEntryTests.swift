@@ -40,7 +40,7 @@ struct LostTimerEntryTests {
             try await cluster.advance(by: .seconds(4_000))
             #expect(!timerEntries.isEmpty && rings.count == 0)
 
-            try await cluster.hub.runtime.searchTimerEntries(in: storage)
+            try await cluster.hub.runtime.tidier.searchTimerEntries(in: storage)
             try await eventually {
                 try await cluster.advance(by: .seconds(20))
                 return rings.count == 1
@@ -55,7 +55,7 @@ struct LostTimerEntryTests {
         } body: { cluster in
             func step() async throws -> String {
                 let runtime = cluster.hub.runtime
-                let step = try await runtime.searchTimerEntries(in: runtime.ownStorage)
+                let step = try await runtime.tidier.searchTimerEntries(in: runtime.ownStorage)
                 guard case .read(let search) = step else { return "\(step)" }
                 return "after \(search.last?.entityName?.key ?? "none")"
             }
@@ -80,10 +80,10 @@ struct LostTimerEntryTests {
         } body: { cluster in
             let runtime = try cluster.hub(on: "a").runtime
             let storage = try runtime.ownStorage
-            try await runtime.checkForSleepers(in: storage)
+            try await runtime.timers.checkForSleepers(in: storage)
             #expect(!runtime.readsIndex)
             _ = try await storage.store.write([storage.writer.record(StoredForm.sleepers)])
-            try await runtime.checkForSleepers(in: storage)
+            try await runtime.timers.checkForSleepers(in: storage)
             #expect(runtime.readsIndex)
         }
     }

@@ -99,7 +99,7 @@ struct RemovedDataTests {
             _ = try await storage.store.write([storage.writer.record(write)])
             try #require(try await has("<new pin>", cluster))
 
-            try await runtime.searchTimerEntries(in: storage)
+            try await runtime.tidier.searchTimerEntries(in: storage)
             try await eventually { try await !has("<old pin>", cluster) }
             #expect(try await has("<new pin>", cluster))
         }

@@ -385,7 +385,9 @@ extension RestoreTests {
         try await withTestCluster(nodes: 2, store: .perNode, configure: Self.kinds) { cluster in
             let (hub, isOver) = (try cluster.hub(on: "a"), Latch())
             defer { isOver.open() }
-            for _ in 0..<100 { hub.runtime.inquiries.answer(atMost: 100) { _ = await isOver.waitUnlessCancelled() } }
+            for _ in 0..<100 {
+                hub.runtime.inquiries.questions.answer(atMost: 100) { _ = await isOver.waitUnlessCancelled() }
+            }
             #expect(try await hub.stored().isEmpty)
         }
     }

@@ -51,7 +51,7 @@ struct SecretPropertyTests {
 
     /// All that the store has of an entity's history.
     private func stored(in hub: Hub) async throws -> String {
-        let steps = try await hub.runtime.readingHistory { history in
+        let steps = try await hub.runtime.histories.read { history in
             var steps: [PastStep] = []
             try await history.walk("Login:a") { step in
                 steps.append(step)

@@ -115,7 +115,7 @@ struct StoreUpkeepTests {
             try await cluster.hub.stop("a")
             try await eventually {
                 for member in [runtime, cluster.hub.runtime] {
-                    _ = (try await member.sweepIndex(), try await member.tidyIndex())
+                    _ = (try await member.timers.sweepIndex(), try await member.tidier.tidyIndex())
                 }
                 return try await count(StoredForm.timerEntries(of:), in: runtime)
                     + count(StoredForm.chunks(of:), in: runtime)
@@ -136,7 +136,7 @@ struct StoreUpkeepTests {
             let stray = StoreWrite(.chunk(ChildID(JournalRun.start(of: id, at: .none))), version: [0], value: [1])
             _ = try await storage.store.write([storage.writer.record(stray)])
             #expect(try await count(StoredForm.chunks(of:), in: runtime) == used + 1 && used > 1)
-            for member in [runtime, cluster.hub.runtime] { _ = try await member.tidyChunks() }
+            for member in [runtime, cluster.hub.runtime] { _ = try await member.tidier.tidyChunks() }
             #expect(try await count(StoredForm.chunks(of:), in: runtime) == used)
             try await cluster.restartAll(crashing: true)
             #expect(try await alarm(id, in: cluster.hub).count == 3)
@@ -156,7 +156,7 @@ struct StoreUpkeepTests {
                 for seconds in [9_000, 3_000, 6_000] { try await alarm.ring(every: seconds) }
                 try await cluster.advance(by: .seconds(30))
             }
-            _ = try await runtime.tidyIndex()
+            _ = try await runtime.tidier.tidyIndex()
             // The last instance may also have saved the due time that it woke with.
             #expect(try await count(StoredForm.timerEntries(of:), in: runtime) <= 2)
             try await cluster.advance(by: .seconds(12_100))

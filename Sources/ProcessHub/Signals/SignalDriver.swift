@@ -4,29 +4,38 @@ package import HubCore
 internal import HubTransport
 internal import Synchronization
 
-// Signals are transient messages about a process, which are never saved. They go from the sender's node straight to the
-// members that have listeners. They do not pass the process's host, so they need no wake, and a move does not interrupt
-// them. This file runs a hub's `SignalMachine`, and resumes the listeners that wait for it.
+/// Runs a hub's ``SignalMachine``, and resumes the listeners that wait for it.
+///
+/// Signals are transient messages about a process, which are never saved. They go from the sender's node straight to
+/// the members that have listeners. They do not pass the process's host, so they need no wake, and a move does not
+/// interrupt them.
+final class SignalDriver: Sendable {
+    struct Board {
+        var machine = SignalMachine()
+        var members: Set<NodeName> = []
+        var isOver = false
+        fileprivate var waiters: [ChildID: [UInt64: Promise<Void>]] = [:]
+        fileprivate var isTicking = false
+        /// One thread sends at a time, so that signals leave in order.
+        fileprivate var isSending = false
+    }
 
-/// The hub's signal machine and its waiting listeners, which share one lock.
-struct SignalBoard {
-    var machine = SignalMachine()
-    var isOver = false
-    fileprivate var waiters: [ChildID: [UInt64: Promise<Void>]] = [:]
-    fileprivate var isTicking = false
-    /// One thread sends at a time, so that signals leave in order.
-    fileprivate var isSending = false
-}
+    fileprivate let board = Mutex(Board())
+    private let calls: CallDriver
+    private let sendToPeer: @Sendable (SystemStateMessage, NodeName) -> Void
 
-extension SystemStateDriver {
-    func send(_ signal: RawSignal, of child: ChildID) { changeSignals { $0.machine.send(signal, of: child) } }
+    init(_ calls: CallDriver, send: @escaping @Sendable (SystemStateMessage, NodeName) -> Void) {
+        (self.calls, sendToPeer) = (calls, send)
+    }
+
+    func send(_ signal: RawSignal, of child: ChildID) { change { $0.machine.send(signal, of: child) } }
 
     @discardableResult
-    func changeSignals<Value: Sendable>(_ body: (inout SignalBoard) -> Value) -> Value {
+    func change<Value: Sendable>(_ body: (inout Board) -> Value) -> Value {
         let isOverloaded = calls.admissions.watch.lacksProcessor
         // `ticks` and `sends` say whether this call is the one that sets the tick timer, and that sends the queued
         // signals.
-        let (value, woken, ticks, sends) = signals.withLock { board in
+        let (value, woken, ticks, sends) = board.withLock { board in
             board.machine.isOverloaded = isOverloaded
             let value = body(&board)
             let children = board.machine.takeWoken() + (board.isOver ? Array(board.waiters.keys) : [])
@@ -37,7 +46,7 @@ extension SystemStateDriver {
         for waiter in woken.lazy.flatMap(\.values) { waiter.fulfill(()) }
         if ticks {
             LoopTimer.after(Limits.signalTick) { [weak self] in
-                self?.changeSignals { board in
+                self?.change { board in
                     board.isTicking = false
                     board.machine.tick()
                 }
@@ -51,17 +60,17 @@ extension SystemStateDriver {
     /// which may be a connection's event loop.
     private func sendSignals() {
         for _ in 0..<4 {
-            let dispatches = signals.withLock { board in
+            let (dispatches, members) = board.withLock { board in
                 let dispatches = board.machine.takeDispatches()
                 board.isSending = !dispatches.isEmpty
-                return dispatches
+                return (dispatches, board.members)
             }
             if dispatches.isEmpty { return }
-            let members = Set(callbacks?.members() ?? []).union([calls.name])
             for dispatch in dispatches {
                 switch dispatch.receivers {
                 case .only(let node): send(dispatch, to: node)
-                case .all(let deaf): for node in members where !deaf.contains(node) { send(dispatch, to: node) }
+                case .all(let deaf):
+                    for node in members.union([calls.name]) where !deaf.contains(node) { send(dispatch, to: node) }
                 }
             }
         }
@@ -70,12 +79,13 @@ extension SystemStateDriver {
 
     /// Sends a signal to one node. It is dropped if the node is not connected, or has too much queued.
     private func send(_ dispatch: SignalMachine.Dispatch, to node: NodeName) {
-        if node != calls.name {
-            guard let connection = calls.switchboard?.connection(to: node),
-                dispatch.mayFollow(queuedBytes: connection.queuedBytes)
-            else { return }
+        guard node != calls.name else {
+            return change { $0.machine.received(dispatch.message, of: dispatch.child, from: node) }
         }
-        send(.signals(dispatch.child, dispatch.message), to: node)
+        guard let connection = calls.switchboard?.connection(to: node),
+            dispatch.mayFollow(queuedBytes: connection.queuedBytes), !board.withLock({ $0.isOver })
+        else { return }
+        sendToPeer(.signals(dispatch.child, dispatch.message), node)
     }
 }
 
@@ -84,17 +94,17 @@ extension SystemStateDriver {
 package final class SignalListener: Sendable {
     private let child: ChildID
     /// `nil` if this node does not run the process's hub.
-    private let systemStates: SystemStateDriver?
+    private let driver: SignalDriver?
     private let number: UInt64
 
-    init(of child: ChildID, _ systemStates: SystemStateDriver?) {
+    init(of child: ChildID, _ driver: SignalDriver?) {
         self.child = child
-        self.systemStates = systemStates
-        number = systemStates?.changeSignals { $0.machine.addListener(of: child) } ?? 0
+        self.driver = driver
+        number = driver?.change { $0.machine.addListener(of: child) } ?? 0
     }
 
     deinit {
-        systemStates?.changeSignals { board in
+        driver?.change { board in
             board.machine.removeListener(number, of: child)
             board.waiters[child]?[number] = nil
             if board.waiters[child]?.isEmpty == true { board.waiters[child] = nil }
@@ -105,7 +115,7 @@ package final class SignalListener: Sendable {
         while true {
             try Task.checkCancellation()
             let waiter = Promise<Void>()
-            let news = systemStates?.signals.withLock { board -> [SignalNews]? in
+            let news = driver?.board.withLock { board -> [SignalNews]? in
                 if board.isOver { return nil }
                 let news = board.machine.read(number, of: child)
                 if news.isEmpty { board.waiters[child, default: [:]][number] = waiter }

@@ -5,40 +5,46 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-// Supports rolling deploys. Members exchange a ``ReleaseManifest``, which lists their kinds and methods. If a call
-// names a method that an entity's host lacks, the entity is moved to a member that has it, and *pinned* there, so that
-// hashing does not move it back. Those pins are removed once all members run the same release.
-
-/// What a hub keeps while its members may run different releases.
-struct DeployState {
-    fileprivate final class Move: Sendable {
+/// Supports rolling deploys. Members exchange a ``ReleaseManifest``, which lists their kinds and methods. If a call
+/// names a method that an entity's host lacks, the entity is moved to a member that has it, and *pinned* there, so that
+/// hashing does not move it back. Those pins are removed once all members run the same release.
+final class Deploys: HubPart {
+    private final class Move: Sendable {
         let isOver = Latch()
         /// How the move has ended; `nil` if the entity was not running, or has been sent to another node.
         let outcome = Mutex<Result<Void, HubError>?>(nil)
     }
 
-    fileprivate struct MoveKey: Hashable {
+    private struct MoveKey: Hashable {
         let child: ChildID
         let target: NodeName
     }
 
-    fileprivate let movesEntities: Bool
-    fileprivate(set) var releases: MemberReleases
-    /// The moves in progress. Concurrent calls to one entity share its move.
-    fileprivate var moves: [MoveKey: Move] = [:]
-    fileprivate(set) var unpinningTasks = 0
+    private struct State {
+        var releases: MemberReleases
+        /// The moves in progress. Concurrent calls to one entity share its move.
+        var moves: [MoveKey: Move] = [:]
+        var unpinningTasks = 0
+    }
 
-    init(_ configuration: HubConfiguration, _ calls: CallDriver) {
+    let parts: HubParts
+    private let inquiries: StoreInquiries
+    private let wakes: Wakes
+    private let movesEntities: Bool
+    private let state: Mutex<State>
+
+    init(_ parts: HubParts, _ inquiries: StoreInquiries, _ wakes: Wakes, _ configuration: HubConfiguration) {
+        (self.parts, self.inquiries, self.wakes) = (parts, inquiries, wakes)
         movesEntities = configuration.movesEntitiesForMethods
         var kinds: [String: ReleaseManifest.Kind] = [:]
         for type in configuration.processes {
-            guard let plan = try? calls.kinds.register(type) else { continue }
+            guard let plan = try? parts.calls.kinds.register(type) else { continue }
             kinds[plan.kind.rawValue] = ReleaseManifest.Kind(
                 methods: plan.methods.keys, isEntity: plan.entity != nil,
-                type: calls.testHooks == nil ? nil : String(reflecting: type))
+                type: parts.calls.testHooks == nil ? nil : String(reflecting: type))
         }
         let name = configuration.release ?? "\(Release.current.number)"
-        releases = MemberReleases(ReleaseManifest(name, kinds: kinds), on: calls.name)
+        state = Mutex(State(releases: MemberReleases(ReleaseManifest(name, kinds: kinds), on: parts.calls.name)))
     }
 }
 
@@ -52,11 +58,13 @@ extension HubConfiguration {
 
 // MARK: - The members' releases
 
-extension HubRuntime {
-    var isFullyDeployed: Bool { isInformed && !isPartitioned && deploy.withLock { $0.releases.isFullyDeployed } }
+extension Deploys {
+    var releases: MemberReleases { state.withLock { $0.releases } }
+    var isAtRest: Bool { state.withLock { $0.releases.isComplete && $0.unpinningTasks == 0 } }
+    var isFullyDeployed: Bool { isInformed && !isPartitioned && state.withLock { $0.releases.isFullyDeployed } }
 
     func allLack(_ method: MethodName, of kind: ProcessKind) -> Bool {
-        isInformed && !isPartitioned && deploy.withLock { $0.releases.allLack(method, of: kind) }
+        isInformed && !isPartitioned && state.withLock { $0.releases.allLack(method, of: kind) }
     }
 
     func learnReleases(of members: [Member]) {
@@ -70,16 +78,15 @@ extension HubRuntime {
             let message = try ManifestMessage(row: row, codec: calls.codec)
             changeReleases { $0.heard(message.manifest, from: Incarnation(rawValue: message.incarnation)) }
         }
-        let own = ManifestMessage(
-            incarnation: calls.incarnation.rawValue, manifest: deploy.withLock { $0.releases.own })
-        return [try own.row()]
+        return [try ManifestMessage(incarnation: calls.incarnation.rawValue, manifest: releases.own).row()]
     }
 
     private func askForManifest(_ member: Member) async {
         var timeout = Limits.promptProbe / 2
-        while !isOver, deploy.withLock({ $0.releases.awaits(member.incarnation) }) {
+        while !isOver, state.withLock({ $0.releases.awaits(member.incarnation) }) {
             _ = await calls.deadlines.within(timeout) { [self] in
-                _ = try exchangeManifests(await ask(member.name, StoreInquiry(.manifest, exchangeManifests())))
+                _ = try exchangeManifests(
+                    await inquiries.ask(member.name, StoreInquiry(.manifest, exchangeManifests())))
             }
             try? await Task.sleep(for: timeout / 4)
             timeout = min(timeout * 2, Limits.historyWait)
@@ -95,7 +102,7 @@ extension HubRuntime {
                 systemState.change { $0.scheduler.endDifferences() }
             }
         }
-        return deploy.withLock { state in
+        return state.withLock { state in
             let before = state.releases.isFullyDeployed
             let value = change(&state.releases)
             let saves = durability.settings.savesDifferences && state.releases.allReadDifferences
@@ -112,10 +119,10 @@ extension HubRuntime {
     /// Unpins the entities after a deploy. Otherwise the first node of a release would keep every entity whose new
     /// methods were called.
     private func removeTemporaryPins() async {
-        defer { deploy.withLock { $0.unpinningTasks -= 1 } }
-        guard (try? await whenInformed()) != nil else { return }
+        defer { state.withLock { $0.unpinningTasks -= 1 } }
+        guard (try? await whenInformed()) != nil, let runtime = try? runtime else { return }
         var pinned: ArraySlice<ChildID> = []
-        while !isOver, deploy.withLock({ $0.releases.isFullyDeployed }) {
+        while !isOver, state.withLock({ $0.releases.isFullyDeployed }) {
             if pinned.isEmpty {
                 pinned = driver.inspect { machine in
                     var asked = copy machine
@@ -123,9 +130,9 @@ extension HubRuntime {
                 }
             }
             if pinned.isEmpty { return }
-            let operations = pinned.prefix(Limits.unpinning).map { pinTemporarily($0, to: nil) }
-            pinned.removeFirst(operations.count)
-            for operation in operations { _ = try? await operation.outcome() }
+            let trackers = pinned.prefix(Limits.unpinning).map { runtime.pinTemporarily($0, to: nil) }
+            pinned.removeFirst(trackers.count)
+            for tracker in trackers { _ = try? await tracker.outcome() }
             if pinned.isEmpty { try? await Task.sleep(for: Limits.promptProbe) }
         }
     }
@@ -133,7 +140,7 @@ extension HubRuntime {
 
 // MARK: - Methods that a host lacks
 
-extension HubRuntime {
+extension Deploys {
     /// Moves an entity to a member that has a method, unless its host has it.
     ///
     /// - Returns: whether the caller should go on with the call.
@@ -142,7 +149,7 @@ extension HubRuntime {
     func move(_ child: ChildID, toRun method: MethodName, of kind: ProcessKind, by end: Instant) async throws(HubError)
         -> Bool
     {
-        guard deploy.withLock({ $0.movesEntities }) else { return false }
+        guard movesEntities else { return false }
         var late: HubError {
             let why = "\(child) has not reached a node with the method \(method) in time: a member may not answer"
             return HubError(.deadlineExceeded, why, outcome: .notExecuted)
@@ -170,7 +177,8 @@ extension HubRuntime {
                 let process = ProcessID(hub: id, child: child)
                 guard let spec = calls.kinds.spec(of: process, kind) else { return true }
                 let startable = ProcessID(process, spec: StartSpec(spec))
-                if case .failed = wakeIfPossible(startable, calledAt: Clock.elapsed(), priority: nil) { return false }
+                let progress = try runtime.wakeIfPossible(startable, calledAt: Clock.elapsed(), priority: nil)
+                if case .failed = progress { return false }
                 try? await Task.sleep(for: Limits.methodRetries.pause)
             }
         }
@@ -179,18 +187,18 @@ extension HubRuntime {
 
     private func step(toCall method: MethodName, of kind: ProcessKind, _ child: ChildID) -> MemberReleases.Step {
         let host = calls.table[ProcessID(hub: id, child: child)]?.route?.node ?? wakes.likelyOwner(of: child)
-        return deploy.withLock { $0.releases }.step(toCall: method, of: kind, child, on: host)
+        return releases.step(toCall: method, of: kind, child, on: host)
     }
 
     /// Pins an entity to `target`, or joins the move that is already doing so.
     ///
     /// - Parameter step: says what the call needs now, to tell a failed move from one that is no longer needed.
     private func beginMove(of child: ChildID, to target: NodeName, step: @escaping @Sendable () -> MemberReleases.Step)
-        -> DeployState.Move
+        -> Move
     {
-        let key = DeployState.MoveKey(child: child, target: target)
-        let move = DeployState.Move()
-        let earlier = deploy.withLock { state -> DeployState.Move? in
+        let key = MoveKey(child: child, target: target)
+        let move = Move()
+        let earlier = state.withLock { state -> Move? in
             if let earlier = state.moves[key] { return earlier }
             state.moves[key] = move
             return nil
@@ -199,7 +207,7 @@ extension HubRuntime {
         // The task ends by the operation's deadline.
         Task.detached { [self] in
             do throws(HubError) {
-                try await pinTemporarily(child, to: target).outcome().check()
+                try await runtime.pinTemporarily(child, to: target).outcome().check()
                 move.outcome.withLock { $0 = .success(()) }
             } catch {
                 if error.code != .unknownProcess, step() == .move(to: target) {
@@ -207,10 +215,10 @@ extension HubRuntime {
                     handler.systemStates.log(
                         "an entity cannot move to a node that has the method of a call", child, ["why": error.message])
                     // The move has timed out, perhaps because the target cannot read the state. Remove the pin.
-                    if error.code == .deadlineExceeded { _ = pinTemporarily(child, to: nil) }
+                    if error.code == .deadlineExceeded { _ = try? runtime.pinTemporarily(child, to: nil) }
                 }
             }
-            deploy.withLock { $0.moves[key] = nil }
+            state.withLock { $0.moves[key] = nil }
             move.isOver.open()
         }
         return move

@@ -9,7 +9,7 @@ internal import HubWire
 // A `FoundCopy` is one saved state of a process, and its *head* is the metadata without the state's bytes. `turns`
 // counts an instance's finished calls.
 
-extension HubRuntime {
+extension Restorer {
     /// Says for each process of the backup whether a restore adds it, replaces it or leaves it the same.
     ///
     /// - Parameter restore: the id of the restore that has closed the hub; `nil` for a preview, which writes nothing.
@@ -17,9 +17,9 @@ extension HubRuntime {
         for entry in entries { try ChildRules.check(entry.child) }
         if restore != nil { try checkClosed(for: restore) }
         let existingIDs = Set(try await existing(among: entries.map(\.child.id)))
-        let heads = try await heads(of: Array(existingIDs))
+        let heads = try await listing.heads(of: Array(existingIDs))
         var result = RestoreComparison(room: durability.driver.inspect { $0.room(for: .restore) })
-        result.declared = declared.map(\.id).filter(existingIDs.contains).map(\.rawValue)
+        result.declared = declared.filter(existingIDs.contains).map(\.rawValue)
         var room = result.room
         for first in stride(from: 0, to: entries.count, by: Limits.comparedStates) {
             let compared = try await Self.each(of: entries[first...].prefix(Limits.comparedStates)) { entry in
@@ -66,14 +66,14 @@ extension HubRuntime {
         do {
             (result.current, result.change.isBusy) = try await lastState(of: child, waits: !isPreview)
         } catch {
-            if heads?.isUndecodable != true, await !isDamaged(child) { throw error }
+            if heads?.isUndecodable != true, await !listing.isDamaged(child) { throw error }
             result.change.isUnreadable = true
             return result
         }
         guard let current = result.current else { return entry.copy.hasState || result.change.isBusy ? result : same }
         if !result.change.isBusy, current.state.stateVersion == entry.copy.state.stateVersion,
-            await compacted(current, of: entry.child).state.content
-                == compacted(entry.copy, of: entry.child).state.content
+            await backups.compacted(current, of: entry.child).state.content
+                == backups.compacted(entry.copy, of: entry.child).state.content
         {
             return same
         }
@@ -102,7 +102,7 @@ extension HubRuntime {
         let end = Clock.elapsed().advanced(by: Limits.lastCallsWait)
         var last: FoundCopy?
         while Clock.elapsed() < end, let host = calls.table[ProcessID(hub: id, child: child)]?.route?.node,
-            let answer = try? await liveStates(of: [(id: child, host: host)])
+            let answer = try? await listing.liveStates(of: [(id: child, host: host)])
         {
             let live = try answer.first?.records.first?.copy()
             // The state is final once two snapshots in a row have the same number of turns.

@@ -179,6 +179,4 @@ extension HubRuntime {
         }
         return sleepers
     }
-
-    func left() -> HubError { operations.left() }
 }

@@ -6,11 +6,16 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-// Connects a hub to its entities' *histories*, the logs of their past states: checks that the store supports them,
-// reads a past state, and periodically deletes what has expired. `HistoryForm.swift` describes the records.
-extension HubRuntime {
+/// Connects a hub to its entities' *histories*, the logs of their past states: checks that the store supports them,
+/// reads a past state, and periodically deletes what has expired. `HistoryForm.swift` describes the records.
+final class Histories: HubPart {
+    let parts: HubParts
+    private let inquiries: StoreInquiries
+
+    init(_ parts: HubParts, _ inquiries: StoreInquiries) { (self.parts, self.inquiries) = (parts, inquiries) }
+
     /// Throws if a kind keeps a history that the store cannot write atomically with its states.
-    static func checkHistories(of plans: [KindPlan], in store: (any HubStore)?) throws(HubError) {
+    static func check(_ plans: [KindPlan], in store: (any HubStore)?) throws(HubError) {
         guard !(store is any Committing), let kind = plans.filter({ $0.entity?.history != nil }).map(\.kind).min()
         else {
             return
@@ -22,20 +27,20 @@ extension HubRuntime {
     }
 
     /// Gives the hub's entities their ``HistoryHost``, if some kind keeps a history.
-    func keepHistories(under release: String) {
+    func keep(under release: String) {
         guard storage != nil, kinds.contains(where: { calls.kinds.plan(of: $0)?.entity?.history != nil }) else {
             return
         }
-        let runtime: @Sendable () throws -> HubRuntime = { [weak self] in
+        let histories: @Sendable () throws -> Histories = { [weak self] in
             guard let self else { throw CancellationError() }
             return self
         }
         let reading = HistoryHost.Reading { child, time in
-            try await runtime().state(of: child, asOf: time)
+            try await histories().state(of: child, asOf: time)
         } wasStopped: { child, time in
-            try await runtime().readingHistory { try await $0.stop(of: child, since: time) != nil }
+            try await histories().read { try await $0.stop(of: child, since: time) != nil }
         } lastTime: { child in
-            try await runtime().readingHistory { try await $0.lastTime(of: child) }
+            try await histories().read { try await $0.lastTime(of: child) }
         }
         let host = HistoryHost(release: release, reading) { [weak self] child in
             self?.driver.inspect { $0.origin(ofStop: child) }.flatMap(CallOrigin.init(text:))
@@ -47,7 +52,7 @@ extension HubRuntime {
         "with directories, only the node that hosts the entities has their histories: ask that node"
 
     /// Whether this node's store gets every entry. Of several nodes with directories, only the one that hosts does.
-    var hasWholeHistories: Bool {
+    var areWhole: Bool {
         if storage?.isShared == true { return true }
         let hosts = members.contains { $0.name == calls.name && $0.traits.weight > 0 }
         return handler.fitness.misconfiguration == nil
@@ -55,7 +60,7 @@ extension HubRuntime {
     }
 
     /// Access to the stored histories; `nil` if the store cannot keep any.
-    var storedHistory: StoredHistory? {
+    var stored: StoredHistory? {
         guard let storage, storage.store is any Committing else { return nil }
         return StoredHistory(storage: storage) { journal, child in
             await self.pastStateReader(of: child.entityName?.kind)?.apply(journal, of: child)
@@ -63,13 +68,13 @@ extension HubRuntime {
     }
 
     /// Runs `body` on the stored histories, and turns the store's errors into a ``HubError``.
-    func readingHistory<Value>(_ body: (StoredHistory) async throws -> Value) async throws(HubError) -> Value {
-        guard let storedHistory, hasWholeHistories else {
-            let why = storedHistory == nil ? "hub \(id) has no store for histories" : Self.noHistories
+    func read<Value>(_ body: (StoredHistory) async throws -> Value) async throws(HubError) -> Value {
+        guard let stored, areWhole else {
+            let why = stored == nil ? "hub \(id) has no store for histories" : Self.noHistories
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         do {
-            return try await body(storedHistory)
+            return try await body(stored)
         } catch {
             let code: HubError.Code = Task.isCancelled ? .cancelled : .notStored
             throw error as? HubError ?? HubError(code, "the history cannot be read: \(error)", outcome: .notExecuted)
@@ -77,24 +82,24 @@ extension HubRuntime {
     }
 
     /// How long the child's kind keeps its history; `nil` if it keeps none.
-    func historyTime(of child: ChildID) -> Duration? {
+    private func historyTime(of child: ChildID) -> Duration? {
         child.entityName.flatMap { calls.kinds.plan(of: $0.kind) }?.entity?.history
     }
 
     /// The time at which the child's history begins. Older entries have expired, although they may not be deleted yet.
-    func historyStart(of child: ChildID) -> UInt64 {
+    func beginning(of child: ChildID) -> UInt64 {
         historyTime(of: child).map { UInt64(clamping: calls.wall - $0.wholeNanoseconds) } ?? 0
     }
 
     /// The entity's state at a past time. If the entity was stopped then, this is its state before that stop.
     private func state(of child: ChildID, asOf time: UInt64) async throws -> PastState {
-        let (last, next) = try await readingHistory { try await $0.steps(of: child, around: time) }
+        let (last, next) = try await read { try await $0.steps(of: child, around: time) }
         var found = last.flatMap { $0.change.isStop ? $0.before : $0.after }
         // The last entry before `time` may have expired and been deleted. The next entry's `before` is then the state.
         if last == nil, let next, let previous = next.previous, previous.time <= time, previous.digest != 0 {
             found = next.before
         }
-        guard let found, time >= historyStart(of: child) else {
+        guard let found, time >= beginning(of: child) else {
             throw StateJSON.fault("the history of \(child) has no state of that time")
         }
         // Unless `time` is in the entry's own millisecond, check that no unrecorded change (a *gap*) follows the entry.
@@ -106,16 +111,16 @@ extension HubRuntime {
             "that time is in a gap of the history of \(child); the entry before the gap is \(last.change.time)")
     }
 
-    // MARK: The sweep
+    func start() { parts.runUntilEnd { await self.sweepRepeatedly() } }
 
     /// Deletes expired history periodically. With a shared store, only the first member that is not draining does so.
-    func sweepHistoriesRepeatedly() async {
+    private func sweepRepeatedly() async {
         var pause = HistorySweep.pause(afterWorkingFor: .zero)
-        while storedHistory != nil, (try? await Task.sleep(for: pause)) != nil {
+        while stored != nil, (try? await Task.sleep(for: pause)) != nil {
             let sweeper = storage?.isShared == true ? members.first { $0.service != .draining }?.name : calls.name
             guard readsIndex, sweeper == calls.name else { continue }
             do {
-                let time = try await sweepHistories()
+                let time = try await sweep()
                 pause = HistorySweep.pause(afterWorkingFor: time ?? (calls.kinds.keepHistory ? .zero : nil))
             } catch {
                 if Task.isCancelled { return }
@@ -126,7 +131,7 @@ extension HubRuntime {
         }
     }
 
-    var ownHistoryTimes: [HistoryRetention] {
+    var ownTimes: [HistoryRetention] {
         kinds.compactMap { kind in
             calls.kinds.plan(of: kind)?.entity?.history.map {
                 HistoryRetention(kind: kind, nanoseconds: $0.wholeNanoseconds)
@@ -137,9 +142,9 @@ extension HubRuntime {
     /// The longest retention of each kind on any member. During a deploy, a node with a shorter retention must not
     /// delete what the others keep.
     private func longestHistoryTimes(of members: [Member]) async throws -> [ProcessKind: Duration] {
-        var times = ownHistoryTimes
+        var times = ownTimes
         for member in members where member.name != calls.name {
-            times += try await ask(member.name, StoreInquiry(.historyTimes)).map(HistoryRetention.init(row:))
+            times += try await inquiries.ask(member.name, StoreInquiry(.historyTimes)).map(HistoryRetention.init(row:))
         }
         let pairs = times.map { ($0.kind, Duration.nanoseconds($0.nanoseconds)) }
         return Dictionary(pairs, uniquingKeysWith: max)
@@ -149,9 +154,9 @@ extension HubRuntime {
     ///
     /// - Returns: the time spent reading the segments' summaries; `nil` if there are none.
     @discardableResult
-    func sweepHistories() async throws -> Duration? {
-        guard let history = storedHistory else { return nil }
-        var sweep = HistorySweep()
+    func sweep() async throws -> Duration? {
+        guard let history = stored else { return nil }
+        var rules = HistorySweep()
         var last: ChildID?
         var reading = Duration.zero
         var asked: [Member]?
@@ -170,11 +175,11 @@ extension HubRuntime {
             for summary in page.compactMap({ SegmentSummary($0.value) }) {
                 let keptFor = summary.id.child.entityName.flatMap { times[$0.kind] }
                 var lastEntry: UInt64?
-                if sweep.needsLastEntry(of: summary, keptFor: keptFor, at: wall) {
+                if rules.needsLastEntry(of: summary, keptFor: keptFor, at: wall) {
                     let newest = try await history.page(of: summary.id.entries, limit: 1).first
                     lastEntry = newest.flatMap { PastChange($0.value) }?.time
                 }
-                guard sweep.cuts(at: summary, keptFor: keptFor, lastEntry: lastEntry, at: wall) else { continue }
+                guard rules.cuts(at: summary, keptFor: keptFor, lastEntry: lastEntry, at: wall) else { continue }
                 try await history.delete(from: summary.id)
             }
         }

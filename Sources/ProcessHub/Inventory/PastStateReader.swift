@@ -36,7 +36,7 @@ extension EntityReader: PastStateReader {
             return nil
         }
         return StoredPastState(json: json, version: E.stateVersion, hasUnknownProperties: !grown.unknown.isEmpty) {
-            [codec = runtime.calls.stateCodec] path, withUnknown in
+            [codec = hub.calls.stateCodec] path, withUnknown in
             codec.ordered(grown.value, keeping: withUnknown ? grown.unknown : UnknownProperties())
                 .flatMap(ValueTree.init(state:))?[path]
         }
@@ -51,11 +51,11 @@ extension EntityReader: PastStateReader {
 
     func endsInGap(after newest: PastStep) async -> Bool {
         let id = newest.child
-        guard let storage = runtime.storage, let stored = try? await storage.load([id]) else { return false }
+        guard let storage = hub.storage, let stored = try? await storage.load([id]) else { return false }
         guard let copy = stored[id], copy.hasState else { return !newest.change.isStop }
         let end = copy.state.history.flatMap { HistoryEnd($0.end) }
         if let end, end.time > newest.change.time || end.digest == newest.change.after { return false }
-        let codec = runtime.calls.stateCodec
+        let codec = hub.calls.stateCodec
         func comparable(_ state: E.State) -> [UInt8]? {
             codec.ordered(state, keeping: UnknownProperties()).map { secrets.copied(into: $0, from: nil) }
         }
@@ -65,7 +65,7 @@ extension EntityReader: PastStateReader {
     }
 }
 
-extension HubRuntime {
+extension HubPart {
     /// `nil` unless this node knows the kind as an entity.
     func pastStateReader(of kind: ProcessKind?) -> (any PastStateReader)? {
         func reader(_ type: (some Entity).Type) -> (any PastStateReader)? { try? EntityReader(type, in: self) }

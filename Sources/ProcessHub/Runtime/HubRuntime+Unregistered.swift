@@ -1,19 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import Synchronization
 
 // Finds unregistered entities. On a shared store there may be millions of entities, so a running one is normally only
 // in its host's registry. A search for such an entity makes its host register it with all members.
 extension HubRuntime {
-    var hasUnregistered: Bool { handler.hasUnregistered.load(ordering: .relaxed) }
-
-    /// Whether the id has the form of an entity's, and names no kind that is known to be something else.
-    func isOfEntity(_ child: ChildID) -> Bool {
-        guard !child.isSystem, let kind = child.entityName?.kind else { return false }
-        return calls.kinds.plan(of: kind).map { $0.entity != nil } ?? hasUnregistered
-    }
-
     /// Whether the child may be running on another node without being in this node's registry.
     func mayRunUnregistered(_ child: ChildID) -> Bool { hasUnregistered && (isOfEntity(child) || child.isDrainer) }
 

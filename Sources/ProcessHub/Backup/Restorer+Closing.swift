@@ -3,7 +3,6 @@
 internal import HubCore
 internal import HubWire
 internal import Logging
-internal import Synchronization
 
 // Closes a hub to callers and senders for a restore, and opens it again. The hub's ``RestoreStatus`` goes from `closed`
 // through `opening` to `open`. Every member stores the status and passes it on, and the later status wins.
@@ -11,7 +10,7 @@ internal import Synchronization
 // In `opening`, the restored processes are started while callers are still kept out. A *sender* is a process with
 // saved sends to deliver.
 
-extension HubRuntime {
+extension Restorer {
     /// Closes the hub on all members for the restore with this id. It may take over from an unfinished restore.
     func close(for restore: UInt64, _ options: RestoreOptions) async throws(HubError) -> Closing {
         try options.validate()
@@ -57,14 +56,14 @@ extension HubRuntime {
 
     private func finishOpening(_ status: RestoreStatus) async throws(HubError) {
         try await spread(status.advanced(to: .opening))
-        try await askMembers(StoreInquiry(.recall))
+        try await inquiries.askMembers(StoreInquiry(.recall))
         try await spread(status.advanced(to: .open))
     }
 
     /// Has all members adopt and store a status, and adopts any later status that they return. With `nil`, it only
     /// collects the members' statuses.
     private func spread(_ status: RestoreStatus?) async throws(HubError) {
-        let rows = try await askMembers(StoreInquiry(.restoreStatus, status.map { [$0.row] } ?? []))
+        let rows = try await inquiries.askMembers(StoreInquiry(.restoreStatus, status.map { [$0.row] } ?? []))
         let statuses = rows.compactMap(RestoreStatus.init(row:))
         for status in statuses { adopt(status) }
         if let status, status.phase == .closed, status.only?.count ?? 0 > 1, statuses.contains(where: status.isLater) {
@@ -76,7 +75,7 @@ extension HubRuntime {
 
 // MARK: - On each member
 
-extension HubRuntime {
+extension Restorer {
     /// Adopts and stores the sender's status, if it sent one, and returns this member's.
     func answer(restoreStatus row: StoredState?) async throws -> StoredState {
         if let status = row.flatMap(RestoreStatus.init(row:)) {
@@ -103,6 +102,15 @@ extension HubRuntime {
         }
     }
 
+    /// Drops the backups' leases when the members change, which fails those backups: a new member has not paused its
+    /// deliveries, and a member that has left cannot confirm that it has. Also sends the restore status to new members.
+    func membersWillChange(to new: [Member]) {
+        let old = Set(members.map(\.incarnation))
+        if Set(new.map(\.incarnation)) == old { return }
+        deliveries.dropLeases()
+        sendRestoreStatus(to: new.filter { !old.contains($0.incarnation) }.map(\.name))
+    }
+
     func heard(restoreStatus bytes: [UInt8]) {
         guard bytes.first == StoreInquiry.Topic.restoreStatus.rawValue else { return }
         if let status = StoreInquiry(bytes)?.states.first.flatMap(RestoreStatus.init(row:)) { adopt(status) }
@@ -114,7 +122,7 @@ extension HubRuntime {
             return
         }
         driver.post(.restoreChanged(status))
-        handler.systemStates.lists.tell { $0.anythingChanged(at: $1) }
+        handler.lists.tell { $0.anythingChanged(at: $1) }
         store(status)
         sendRestoreStatus(to: members.map(\.name))
         if status.phase == .open { handler.systemStates.restoreEnded(status) }
@@ -148,8 +156,8 @@ extension HubRuntime {
             logger.notice("the restore has ended, and callers are let in")
             // Reset the timer index, because only a full sweep finds the sleepers that became due while the hub was
             // closed.
-            state.withLock { $0.index = TimerIndex() }
-            if calls.testHooks == nil { _ = try? await sweepIndex() }
+            timers.reset()
+            if calls.testHooks == nil { _ = try? await timers.sweepIndex() }
         }
     }
 }

@@ -1,41 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import Synchronization
 
 // A *search* asks the other members for a child that this node's read table lacks. A registry may lag behind, so the
 // node searches before it tells a caller that a child does not exist. The *read table* is this node's view of the
 // registry.
-
-/// The callbacks of the searches in flight, by the number under which the hub's machine answers them.
-final class OpenSearches: Sendable {
-    private struct State {
-        var waiting: [UInt64: @Sendable (SearchResult) -> Void] = [:]
-        var last: UInt64 = 0
-        var isOver = false
-    }
-
-    private let state = Mutex(State())
-
-    /// Registers a callback, and returns its search's number; `nil` if the hub has ended.
-    fileprivate func add(_ done: @escaping @Sendable (SearchResult) -> Void) -> UInt64? {
-        state.withLock { state in
-            if state.isOver { return nil }
-            state.last += 1
-            state.waiting[state.last] = done
-            return state.last
-        }
-    }
-
-    func answer(_ number: UInt64, _ result: SearchResult) {
-        state.withLock { $0.waiting.removeValue(forKey: number) }?(result)
-    }
-
-    func end() {
-        let last = state.withLock { exchange(&$0, with: State(isOver: true)) }
-        for done in last.waiting.values { done(.unsure(.leaving)) }
-    }
-}
 
 extension HubRuntime {
     /// Asks the members for a child that the read table lacks. The answer comes within ``Limits/search``.

@@ -16,7 +16,7 @@ internal import Synchronization
 struct EntityReader<E: Entity>: Sendable {
     typealias Contents = (state: E.State, values: [FieldValue])
 
-    let runtime: HubRuntime
+    let hub: HubParts
     let table: FieldTable<E.State>
     /// Is told of each state that it has read: of its system state, and of the path of a property that this release
     /// lacks.
@@ -24,12 +24,12 @@ struct EntityReader<E: Entity>: Sendable {
     private let plan: KindPlan
     private let entity: EntityPlan
 
-    init(_: E.Type, in runtime: HubRuntime) throws(HubError) {
-        plan = try runtime.calls.kinds.register(E.self)
+    init(_: E.Type, in hub: some HubPart) throws(HubError) {
+        plan = try hub.calls.kinds.register(E.self)
         guard let entity = plan.entity else {
             throw HubError(.internalFault, "\(plan.kind) is no entity", outcome: .notExecuted)
         }
-        self.runtime = runtime
+        self.hub = hub.parts
         self.entity = entity
         table = E.fieldTable(in: entity)
     }
@@ -48,7 +48,7 @@ struct EntityReader<E: Entity>: Sendable {
 
     /// Like ``contents(of:in:)``, but looks the entity up, in the stores of all members if they have one each.
     func savedContents(of id: ChildID) async throws(HubError) -> Contents? {
-        let copy = try await runtime.storedCopy(of: id)
+        let copy = try await hub.storedCopy(of: id)
         return try await contents(of: id, newest: copy, isDamaged: false)
     }
 
@@ -57,17 +57,17 @@ struct EntityReader<E: Entity>: Sendable {
             if isDamaged { throw HubStorage.Fault(description: "it is damaged, or of a later release") }
             // Skip a state that has never changed or belongs to another kind.
             guard let copy = newest, copy.hasState, !copy.state.isBlank,
-                (copy.child ?? runtime.child(id))?.kind ?? plan.kind == plan.kind
+                (copy.child ?? hub.child(id))?.kind ?? plan.kind == plan.kind
             else { return nil }
             // A migration or a computed field that traps would otherwise end every node that fills in fields.
-            let penalty = runtime.calls.penalties.penalty(of: ProcessID(hub: runtime.id, child: id), plan.kind)
+            let penalty = hub.calls.penalties.penalty(of: ProcessID(hub: hub.id, child: id), plan.kind)
             if let penalty, penalty.last.site == .querying { throw HubError(penalty, "\(id)", outcome: .notExecuted) }
-            let code = ProcessCode(.querying, of: id, plan.kind, owner: runtime.handler.owner, on: runtime.instances)
+            let code = ProcessCode(.querying, of: id, plan.kind, owner: hub.handler.owner, on: hub.instances)
             return try await code.run { try await state(copy.state, of: id).map { ($0, table.values(of: $0).all) } }
         } catch {
             let why = "the state of \(id) cannot be read: \((error as? HubError)?.message ?? "\(error)")"
             if !Task.isCancelled {
-                runtime.calls.observatory.note(unreadable: ProcessID(hub: runtime.id, child: id), why)
+                hub.calls.observatory.note(unreadable: ProcessID(hub: hub.id, child: id), why)
             }
             throw HubError(.undecodableResult, why.capped(bytes: Limits.shownBytes), outcome: .notExecuted)
         }
@@ -76,7 +76,7 @@ struct EntityReader<E: Entity>: Sendable {
     /// Decodes a stored state; `nil` if the entity has asked to stop, or has neither changed nor any pending work.
     private func state(_ handed: HandedState, of id: ChildID) async throws -> E.State? {
         let contents = try FramedStateContents(handed)
-        let codec = runtime.calls.stateCodec
+        let codec = hub.calls.stateCodec
         let systemState = contents.systemState
         guard let own = contents.state, !systemState.isStopAsked,
             !contents.isUnchanged || systemState.hasTimersSendsOrEvents
@@ -91,24 +91,24 @@ struct EntityReader<E: Entity>: Sendable {
             return await (actor as? E)?.whenLocal { $0.state }
         }
         let fresh = await fresh(id)
-        let releases = runtime.environment.releases
+        let releases = hub.environment.releases
         let grown = try E.grow(own, to: fresh, after: releases, with: codec)
         noteRest?(id, systemState, grown.unknown.example)
         let state = grown.value
         // Without a store or fields, an entity does not track whether it has changed. Compare it with a new one
         // instead.
-        let isUnwatched = runtime.storage == nil && entity.fields == nil && !systemState.hasTimersSendsOrEvents
+        let isUnwatched = hub.storage == nil && entity.fields == nil && !systemState.hasTimersSendsOrEvents
         return isUnwatched && fresh.flatMap(codec.comparable) == codec.comparable(state) ? nil : state
     }
 
     /// Decodes a state of an entity's history; `nil` if the running release cannot.
     func state(_ past: PastState, of id: ChildID) async -> GrownValue<E.State>? {
         await unlessTrapped(id) {
-            let codec = runtime.calls.stateCodec
+            let codec = hub.calls.stateCodec
             let fresh = await fresh(id)
             let source = secrets.adding(past.omitted).paths.isEmpty ? nil : fresh.flatMap { try? codec.encode($0) }
             return try secrets.decoding(past, from: source) {
-                try E.grow((past.version, $0), to: fresh, after: runtime.environment.releases, with: codec)
+                try E.grow((past.version, $0), to: fresh, after: hub.environment.releases, with: codec)
             }
         }
     }
@@ -123,31 +123,31 @@ struct EntityReader<E: Entity>: Sendable {
     func apply(_ journal: HandedState, of id: ChildID) async -> PastState? {
         await unlessTrapped(id) {
             let actor = try await unattached(id)
-            try await plan.handover?.give(journal, actor, runtime.calls.stateCodec)
+            try await plan.handover?.give(journal, actor, hub.calls.stateCodec)
             return await (actor as? E)?.whenLocal { $0.pastState } ?? nil
         }
     }
 
     /// Runs the entity's code; `nil` if it throws, or has trapped in a read before.
     private func unlessTrapped<Value>(_ id: ChildID, _ body: () async throws -> Value?) async -> Value? {
-        let penalty = runtime.calls.penalties.penalty(of: ProcessID(hub: runtime.id, child: id), plan.kind)
+        let penalty = hub.calls.penalties.penalty(of: ProcessID(hub: hub.id, child: id), plan.kind)
         if penalty?.last.site == .querying { return nil }
-        let code = ProcessCode(.querying, of: id, plan.kind, owner: runtime.handler.owner, on: runtime.instances)
+        let code = ProcessCode(.querying, of: id, plan.kind, owner: hub.handler.owner, on: hub.instances)
         return try? await code.run { try await body() }
     }
 
     /// The state of a newly initialized entity. It is cached, so the initializer runs once for each hub on a node.
     func fresh(_ id: ChildID) async -> E.State? {
-        if let known = runtime.state.withLock({ $0.freshStates[ObjectIdentifier(E.self)] }) { return known as? E.State }
-        _ = await runtime.environment.releases.isLoaded.wait(atMost: Limits.historyWait)
+        if let known = hub.freshStates.withLock({ $0[ObjectIdentifier(E.self)] }) { return known as? E.State }
+        _ = await hub.environment.releases.isLoaded.wait(atMost: Limits.historyWait)
         guard let fresh = (try? await unattached(id) as? E)?.freshState else { return nil }
-        runtime.state.withLock { $0.freshStates[ObjectIdentifier(E.self)] = fresh }
+        hub.freshStates.withLock { $0[ObjectIdentifier(E.self)] = fresh }
         return fresh
     }
 
     /// Makes a temporary actor that gets no calls.
     private func unattached(_ id: ChildID) async throws -> any DistributedActor {
         let child = entity.spec(of: id) ?? Child(id: id, kind: plan.kind)
-        return try await runtime.instances.makeUnattached(E.self, plan, from: child, in: runtime.id).actor
+        return try await hub.instances.makeUnattached(E.self, plan, from: child, in: hub.id).actor
     }
 }

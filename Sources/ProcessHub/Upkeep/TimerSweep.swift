@@ -6,38 +6,32 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-// Wakes sleeping processes whose timers or sends are due. The store's ``TimerIndex`` is read in polls and sweeps. With
-// a shared store, each member reads only its ``TimerShare``. ``TimerIndex`` decides what to read, and
-// ``TimerIndexEntry`` what to do about each entry.
-//
-// An entry may be outdated, so the stored state is always checked before a wake. If a crash interrupts the replacement
-// of an entry, the next sweep finishes it. A tombstone is the empty record that a deleted entry may leave behind.
+/// Wakes sleeping processes whose timers or sends are due. The store's ``TimerIndex`` is read in polls and sweeps. With
+/// a shared store, each member reads only its ``TimerShare``. ``TimerIndex`` decides what to read, and
+/// ``TimerIndexEntry`` what to do about each entry.
+///
+/// An entry may be outdated, so the stored state is always checked before a wake. If a crash interrupts the replacement
+/// of an entry, the next sweep finishes it. A tombstone is the empty record that a deleted entry may leave behind.
+final class TimerSweep: HubPart {
+    let parts: HubParts
+    private let inquiries: StoreInquiries
+    private let wakes: Wakes
+    private let ignoredKinds: Set<ProcessKind>
+    private let index = Mutex(TimerIndex())
 
-extension HubRuntime {
-    /// Starts the background tasks for the timer index and the histories. In a test cluster, the test's clock triggers
-    /// the reads instead.
-    func watchTimers() {
-        guard storage != nil, calls.testHooks == nil else { return }
-        // The tasks end when the hub does.
-        let tasks = [
-            Task.detached { await self.pollRepeatedly() }, Task.detached { await self.sweepRepeatedly() },
-            Task.detached { await self.tidyRepeatedly() }, Task.detached { await self.searchTimerEntriesRepeatedly() },
-            Task.detached { await self.sweepHistoriesRepeatedly() },
-        ]
-        let isOver = state.withLock { state in
-            if !state.isOver { state.hubTasks = tasks }
-            return state.isOver
-        }
-        if isOver { for task in tasks { task.cancel() } }
+    init(_ parts: HubParts, _ inquiries: StoreInquiries, _ wakes: Wakes, ignoring kinds: Set<ProcessKind>) {
+        (self.parts, self.inquiries, self.wakes, ignoredKinds) = (parts, inquiries, wakes, kinds)
     }
 
-    /// Whether this node should read the timer index now: the hub has sleepers, and the node is able to wake them. With
-    /// a directory on each node, that requires that the members from before a restart are back.
-    var readsIndex: Bool {
-        storage?.hasSleepers == true && isInformed && !isPartitioned && !isLeaving
-            && handler.fitness.misconfiguration == nil
-            && (storage?.isShared == true || areFormerMembersBack)
+    func start() {
+        parts.runUntilEnd { await self.pollRepeatedly() }
+        parts.runUntilEnd { await self.sweepRepeatedly() }
     }
+
+    /// Forgets what was read, so that the next sweep reads the whole index.
+    func reset() { index.withLock { $0 = TimerIndex() } }
+
+    func entriesWereAdded() { index.withLock { $0.timerEntriesWereAdded() } }
 
     private func pollRepeatedly() async {
         var pause = Duration.zero
@@ -85,20 +79,20 @@ extension HubRuntime {
         let end = Clock.elapsed().advanced(by: pause)
         repeat {
             try await Task.sleep(for: min(max(.zero, Clock.elapsed().duration(to: end)), Limits.clockPollInterval))
-        } while !state.withLock({ exchange(&$0.index.isBehind, with: false) }) && Clock.elapsed() < end
+        } while !index.withLock({ exchange(&$0.isBehind, with: false) }) && Clock.elapsed() < end
     }
 
     /// Visits the index entries that have become due.
     ///
     /// - Returns: when to poll next, and whether a process was woken.
-    func pollIndex() async throws -> (next: WallTime?, hasWoken: Bool) {
+    private func pollIndex() async throws -> (next: WallTime?, hasWoken: Bool) {
         guard readsIndex else { return (nil, false) }
-        let share = timerShare
-        let times = state.withLock { $0.index.pollAhead(at: calls.wall) }
+        let share = self.share
+        let times = index.withLock { $0.pollAhead(at: calls.wall) }
         var pass = TimerIndex.Pass()
         pass.next = times.upperBound + 1
         if let part = share.part(of: times) { pass = try await visit(part) }
-        state.withLock { $0.index.didPoll(at: times) }
+        index.withLock { $0.didPoll(at: times) }
         let next = pass.next.flatMap(share.first)
         return (next.map { Int64(clamping: $0.multipliedFullWidth(by: 1_000_000).low) }, pass.hasWoken)
     }
@@ -124,12 +118,11 @@ extension HubRuntime {
     }
 
     /// The part of the timer index that this node reads. Getting it also passes the current members to ``TimerIndex``.
-    var timerShare: TimerShare {
+    var share: TimerShare {
         let node = storage?.isShared == true ? calls.name : nil
-        return state.withLock { state in
-            let members = state.view?.members ?? []
-            state.index.see(members, sharingOn: node)
-            return state.index.share
+        return index.withLock { index in
+            index.see(members, sharingOn: node)
+            return index.share
         }
     }
 
@@ -138,21 +131,21 @@ extension HubRuntime {
     /// - Returns: the pause until the next sweep; `nil` if the hub is not ready for one.
     func sweepIndex() async throws -> Duration? {
         guard readsIndex else { return nil }
-        let times = state.withLock { $0.index.sweep(at: calls.wall) }
+        let times = index.withLock { $0.sweep(at: calls.wall) }
         let began = Clock.elapsed()
-        let tombstones = state.withLock { $0.index.hasSwept } ? Int.max : Limits.sweptTombstones
+        let tombstones = index.withLock { $0.hasSwept } ? Int.max : Limits.sweptTombstones
         var pass = try await visit(times, isPaced: true, tombstones: tombstones)
         // The first sweep has met too many tombstones. Start over, and read the range in parts.
         if pass.tombstones > tombstones {
             pass = TimerIndex.Pass()
-            for part in state.withLock({ $0.index.parts(of: times) }) {
+            for part in index.withLock({ $0.parts(of: times) }) {
                 pass.add(earlier: try await visit(part, isPaced: true))
             }
         }
         if let immediate = TimerIndex.immediate(besides: times) {
             pass.add(earlier: try await visit(immediate, isPaced: true))
         }
-        return state.withLock { $0.index.didSweep(times, pass, took: began.duration(to: Clock.elapsed())) }
+        return index.withLock { $0.didSweep(times, pass, took: began.duration(to: Clock.elapsed())) }
     }
 
     /// Reads the index entries in a range of times, and acts on them.
@@ -166,7 +159,7 @@ extension HubRuntime {
         _ times: ClosedRange<UInt64>, isAll: Bool = false, isPaced: Bool = false, tombstones: Int = .max,
         isAwake: (ChildID) -> Bool = { _ in false }
     ) async throws -> TimerIndex.Pass {
-        let share = timerShare
+        let share = self.share
         var pass = TimerIndex.Pass()
         var last = StoredForm.timerEntries(from: times.lowerBound)
         // Most polls find nothing, so the first page is small.
@@ -193,8 +186,7 @@ extension HubRuntime {
                 try await visit(Array(due[first...].prefix(step)), in: storage, &pass)
             }
             if pass.first == nil {
-                pass.first =
-                    state.withLock { state in timerEntries.first { !state.index.unwoken.awaitsKind($0) } }?.time
+                pass.first = index.withLock { index in timerEntries.first { !index.unwoken.awaitsKind($0) } }?.time
             }
         }
         return pass
@@ -202,7 +194,7 @@ extension HubRuntime {
 
     /// The entries that are not paused. With `isAll`, that includes those which were left to another member.
     private func unpaused(among timerEntries: [TimerIndexEntry], at wall: WallTime, isAll: Bool) -> [TimerIndexEntry] {
-        let unwoken = state.withLock { $0.index.unwoken }
+        let unwoken = index.withLock { $0.unwoken }
         return timerEntries.filter {
             !unwoken.isPaused($0, at: wall)
                 && (isAll || !unwoken.runsElsewhere($0, at: wall, isKnown: isKnown($0.child)))
@@ -239,7 +231,7 @@ extension HubRuntime {
             case .wake:
                 guard let copy = stored[timerEntry.child], let kind = copy.child?.kind else { break }
                 let wall = calls.wall
-                if state.withLock({ $0.index.unwoken.admit(timerEntry, of: kind, at: wall) }) {
+                if index.withLock({ $0.unwoken.admit(timerEntry, of: kind, at: wall) }) {
                     sleepers[timerEntry.child] = (timerEntry, copy)
                 }
             }
@@ -248,7 +240,7 @@ extension HubRuntime {
         if !awake.isEmpty { durability.post(.dueStatesSeen(awake)) }
         // 2. Look up the newest state of each sleeper, which may be on another node, and wake those that are due.
         var due: [SleepingChild] = []
-        let found = await lookUp(Array(sleepers.keys))
+        let found = try await runtime.lookUp(Array(sleepers.keys))
         if !unread.isEmpty || found.count < sleepers.count { pass.isIncomplete = true }
         for (child, newest) in found where !isKnown(child) {
             guard let (timerEntry, stored) = sleepers[child] else { continue }
@@ -259,12 +251,9 @@ extension HubRuntime {
         }
         due.sort { $0.copy.state.due ?? 0 < $1.copy.state.due ?? 0 }
         if !due.isEmpty { pass.hasWoken = true }
-        await wake(due, for: timerEntries)
+        try await wake(due, for: timerEntries)
         // 3. Update the index.
-        if !replacements.isEmpty {
-            let records = replacements.map(storage.writer.record)
-            _ = try await storage.reader.inTime { try await storage.store.write(records) }
-        }
+        if !replacements.isEmpty { try await storage.write(now: replacements) }
         // If the store cannot delete, write tombstones. After an error, the next sweep finds the entries again.
         if !removed.isEmpty, (try? await storage.delete(removed)) == false {
             for tombstone in removed { storage.writer.write(tombstone) }
@@ -279,39 +268,40 @@ extension HubRuntime {
         // A node that hosts nothing may be all that is left in an outage.
         guard !jobs.isEmpty, !kinds.isEmpty, !kinds.contains(.job),
             members.contains(where: { $0.name == calls.name && $0.traits.weight > 0 }),
-            await kindsRun(among: [.job]) == []
+            await inquiries.kindsRun(among: [.job]) == []
         else { return [] }
         var options = StopOptions()
         options.deadline = Limits.callDeadline
-        return (try? await stop(jobs.sorted(), options).outcome().check()) == nil ? [] : jobs
+        return (try? await runtime.stop(jobs.sorted(), options, keepsBackfills: false).outcome().check()) == nil
+            ? [] : jobs
     }
 
     /// Wakes sleepers that are due. Records those that cannot start or run on another node in ``UnwokenSleepers``, so
     /// that sweeps back off.
-    private func wake(_ due: [SleepingChild], for timerEntries: [TimerIndexEntry]) async {
+    private func wake(_ due: [SleepingChild], for timerEntries: [TimerIndexEntry]) async throws {
         if due.isEmpty { return }
         let members = members
         let began = Clock.elapsed()
-        let faults = await wake(due, atMost: Limits.shortestSleep)
+        let faults = try await runtime.wake(due, atMost: Limits.shortestSleep)
         let located = wakes.located(among: due.map(\.child.id), since: began)
-        state.withLock { [wall = calls.wall] state in
+        index.withLock { [wall = calls.wall] index in
             for timerEntry in timerEntries where located.contains(timerEntry.child) {
-                state.index.unwoken.foundElsewhere(timerEntry, among: members, at: wall)
+                index.unwoken.foundElsewhere(timerEntry, among: members, at: wall)
             }
         }
         if faults.isEmpty { return }
         var absent = Set(due.filter { faults[$0.child.id]?.code == .unknownKind }.map(\.child.kind))
         // A kind is not absent if some member runs it, and merely takes no processes for now.
-        if !absent.isEmpty { absent = await kindsRun(among: absent).map { absent.subtracting($0) } ?? [] }
+        if !absent.isEmpty { absent = await inquiries.kindsRun(among: absent).map { absent.subtracting($0) } ?? [] }
         let wall = calls.wall
-        let new = state.withLock { state -> [ProcessKind] in
-            guard state.index.unwoken.members == members else { return [] }
+        let new = index.withLock { index -> [ProcessKind] in
+            guard index.unwoken.members == members else { return [] }
             for timerEntry in timerEntries {
                 if let fault = faults[timerEntry.child] {
-                    state.index.unwoken.wakeFailed(for: timerEntry, with: fault.code, at: wall)
+                    index.unwoken.wakeFailed(for: timerEntry, with: fault.code, at: wall)
                 }
             }
-            return absent.sorted().filter { state.index.unwoken.absentKinds.insert($0).inserted }
+            return absent.sorted().filter { index.unwoken.absentKinds.insert($0).inserted }
         }
         for kind in new where !ignoredKinds.contains(kind) {
             logger.notice(

@@ -1,13 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
-// Pauses the delivery of sends on all members while a backup is taken, so that the backup has each sender and its
-// receiver in matching states. The backup holds a lease on every member, and deliveries resume when that ends or
-// lapses. ``DeliveryLeases`` says why that is enough.
+/// A node's side of a backup: reads its pages, and pauses the delivery of sends on all members, so that the backup has
+/// each sender and its receiver in matching states. The backup holds a lease on every member, and deliveries resume
+/// when that ends or lapses. ``DeliveryLeases`` says why that is enough.
+struct BackupSource: HubPart {
+    let parts: HubParts
+    let inquiries: StoreInquiries
+    let listing: ProcessListing
 
-extension HubRuntime {
-    var deliveries: DeliveryPause { handler.systemStates.deliveries }
+    /// The next processes for a backup, with their whole states.
+    func page(after last: ChildID?) async throws -> BackupPage {
+        var page = try await listing.page(after: last, withStates: true)
+        applyPinnedStates(into: &page, after: last)
+        var entries: [BackupEntry] = []
+        for process in page.all {
+            var copy = process.copy
+            if let saved = copy { copy = await compacted(saved, of: process.child) }
+            entries.append(BackupEntry(process.child, copy))
+        }
+        return BackupPage(batches: try BackupEntry.batches(of: entries), unreadable: page.unreadable, next: page.next)
+    }
+
+    /// Returns a saved state without removed data, for a copy that is kept. It applies the journal of a kind that has
+    /// secrets, unless that fails.
+    func compacted(_ copy: FoundCopy, of child: Child) async -> FoundCopy {
+        var copy = copy
+        var applied: FramedStateContents.Encoded?
+        if let plan = calls.kinds.plan(of: child.kind), plan.systemState.isJournaled, plan.hasSecrets, copy.hasState,
+            calls.penalties.penalty(of: ProcessID(hub: id, child: child.id), child.kind)?.last.site != .querying
+        {
+            let code = ProcessCode(.querying, of: child.id, child.kind, owner: handler.owner, on: instances)
+            applied = try? await code.run { [state = copy.state] in
+                try await FramedStateContents(instances.flattened(state, of: child, in: id)).state
+            }
+        }
+        copy.state = (try? copy.state.compacted(applied: applied)) ?? copy.state
+        return copy
+    }
 
     /// Asks every member to begin, renew or end the backup's lease. `begin` is retried until all members report the
     /// same member list, because a member that this node does not see would go on delivering.
@@ -18,7 +50,7 @@ extension HubRuntime {
         let request = PauseRequest(step: step, backup: backup)
         let end = Clock.elapsed().advanced(by: Limits.backupAgreement)
         while true {
-            let answers = try await askMembers(StoreInquiry(.lease, [request.row]))
+            let answers = try await inquiries.askMembers(StoreInquiry(.lease, [request.row]))
             if step != .begin || PauseRequest.membersAgree(in: answers) { return }
             guard Clock.elapsed() < end, (try? await Task.sleep(for: Limits.storeRetry)) != nil else {
                 throw HubError(.notStored, "the members of hub \(id) are changing", outcome: .notExecuted)
@@ -53,20 +85,11 @@ extension HubRuntime {
             inTransaction: "hub \(id) allows transactions, and a backup file could have half of one: use pg_dump, or "
                 + "copy the directory of a stopped node. If nothing changes meanwhile, --no-hold takes it all the same")
     }
-
-    /// Drops the backups' leases when the members change, which fails those backups: a new member has not paused its
-    /// deliveries, and a member that has left cannot confirm that it has. Also sends the restore status to new members.
-    func membersWillChange(to new: [Member]) {
-        let old = Set(members.map(\.incarnation))
-        if Set(new.map(\.incarnation)) == old { return }
-        deliveries.dropLeases()
-        sendRestoreStatus(to: new.filter { !old.contains($0.incarnation) }.map(\.name))
-    }
 }
 
 // MARK: - Stops during a backup
 
-extension HubRuntime {
+extension BackupSource {
     /// Lets a stopping child hand its undelivered sends to its outbox drainer while deliveries are paused.
     ///
     /// All members first *pin* both processes: they keep the current states for the backup to read instead of the
@@ -79,8 +102,9 @@ extension HubRuntime {
         do {
             var processes: [(child: ChildID, bytes: [UInt8])] = []
             for id in [child, child.drainer] { processes.append((id, try await backedUp(id))) }
-            try await askMembers(StoreInquiry(.pin, PinRequest(backups: backups, processes: processes).rows))
-            try await askMembers(StoreInquiry(.free, PinRequest(backups: backups, processes: [(child, [])]).rows))
+            try await inquiries.askMembers(StoreInquiry(.pin, PinRequest(backups: backups, processes: processes).rows))
+            try await inquiries.askMembers(
+                StoreInquiry(.free, PinRequest(backups: backups, processes: [(child, [])]).rows))
         } catch {
             try? await Task.sleep(for: Limits.copyRetry)
         }
@@ -103,7 +127,7 @@ extension HubRuntime {
 
     /// Replaces the processes in a backup's page with their pinned states. Call this after the page was read: a process
     /// is pinned before it changes, so any change that the page shows has a pin by then.
-    func applyPinnedStates(into page: inout Listing, after last: ChildID?) {
+    private func applyPinnedStates(into page: inout ProcessListing.Page, after last: ChildID?) {
         let next = page.next
         let pinned = deliveries.leases.pinned(at: Clock.elapsed()).filter {
             $0.key > last ?? "" && $0.key <= next ?? $0.key
@@ -111,8 +135,12 @@ extension HubRuntime {
         if pinned.isEmpty { return }
         page.all.removeAll { pinned[$0.child.id] != nil }
         for entry in pinned.values.flatMap({ (try? BackupEntry.entries(in: $0)) ?? [] }) {
-            page.all.append(ListedProcess(child: entry.child, isAsleep: false, copy: entry.copy))
+            page.all.append(.init(child: entry.child, isAsleep: false, copy: entry.copy))
         }
         page.all.sort { $0.child.id < $1.child.id }
     }
+}
+
+extension KindPlan {
+    var hasSecrets: Bool { (type as? any Entity.Type)?.secretProperties.isEmpty == false }
 }

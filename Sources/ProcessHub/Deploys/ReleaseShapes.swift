@@ -4,39 +4,38 @@ internal import HubCore
 internal import HubStores
 internal import HubWire
 internal import Logging
-internal import Synchronization
 
-// Tells renames from other changes of a release. Each node stores the *shapes* of its release, which are the properties
-// of each entity's state, and loads those of earlier releases.
-//
-// - A wake needs them to tell a dropped property from a renamed one.
-// - A kind without a stored shape is new. It may be a renamed type if there are *orphans*: stored entities of a kind
-//   that this release neither runs nor ignores. Then its entities do not wake, and its shape is not stored, so that the
-//   next start checks again. A kind that has once passed is never refused, and so a rollback is not.
+/// Tells renames from other changes of a release. Each node stores the *shapes* of its release, which are the properties
+/// of each entity's state, and loads those of earlier releases.
+///
+/// - A wake needs them to tell a dropped property from a renamed one.
+/// - A kind without a stored shape is new. It may be a renamed type if there are *orphans*: stored entities of a kind
+///   that this release neither runs nor ignores. Then its entities do not wake, and its shape is not stored, so that the
+///   next start checks again. A kind that has once passed is never refused, and so a rollback is not.
+struct ReleaseShapes: HubPart {
+    let parts: HubParts
+    let inquiries: StoreInquiries
+    let listing: ProcessListing
+    let ignoredKinds: Set<ProcessKind>
+    /// Opens when the first attempt to store this release's shapes has ended.
+    private let isRecorded = Latch()
 
-extension HubRuntime {
     private var pages: StorePages? { storage.map { StorePages(store: $0.store, hub: id, deadlines: calls.deadlines) } }
 
     var shapes: [StateShape] { kinds.compactMap { calls.kinds.plan(of: $0)?.entity?.shape } }
 
-    func watchReleases() {
+    func start() {
         let releases = environment.releases
         guard !shapes.isEmpty else {
-            for latch in [releases.isLoaded, releases.hasCheckedKinds, isReleaseRecorded] { latch.open() }
+            for latch in [releases.isLoaded, releases.hasCheckedKinds, isRecorded] { latch.open() }
             return
         }
-        // The task ends when the hub does.
-        let task = Task.detached { [epoch = calls.mintEpoch()] in await self.exchangeShapes(startedAt: epoch) }
-        let isOver = state.withLock { state in
-            if !state.isOver { state.hubTasks.append(task) }
-            return state.isOver
-        }
-        if isOver { task.cancel() }
+        parts.runUntilEnd { [epoch = calls.mintEpoch()] in await exchangeShapes(startedAt: epoch) }
     }
 
     /// Waits briefly for this release's shapes to be stored, so that they are recorded even if the node leaves at once.
-    func untilReleaseIsRecorded() async {
-        if hasBegun, storage != nil { _ = await isReleaseRecorded.wait(atMost: Limits.promptProbe) }
+    func untilRecorded() async {
+        if storage != nil { _ = await isRecorded.wait(atMost: Limits.promptProbe) }
     }
 
     /// Loads the shapes of other releases, and stores those of this one. With a shared store, one read and one write are
@@ -70,13 +69,13 @@ extension HubRuntime {
             var accepted: [StateShape]?
             if hasRead, hasHeard, !releases.isLoaded.isOpen {
                 // A member that leaves meanwhile never answers, so the first attempts are short.
-                accepted = try? await calls.deadlines.within(patience) { try await self.checkNewKinds() }?.get()
+                accepted = try? await calls.deadlines.within(patience) { try await checkNewKinds() }?.get()
                 patience = min(patience * 2, Limits.kindCheck.upperBound)
             }
             unwritten += releases.start(accepted ?? [], at: epoch)
             if (try? await write(shapes: unwritten)) != nil { unwritten = [] }
             if accepted != nil { for latch in [releases.isLoaded, releases.hasCheckedKinds] { latch.open() } }
-            isReleaseRecorded.open()
+            isRecorded.open()
             if storage?.isShared == true, releases.isLoaded.isOpen, unwritten.isEmpty { return }
             try? await Task.sleep(for: Limits.releaseRound.pause)
         }
@@ -91,8 +90,8 @@ extension HubRuntime {
         await withTaskGroup(of: (Incarnation, [StoredState]?).self) { group in
             for member in members {
                 group.addTask {
-                    let answer = await self.calls.deadlines.within(time) {
-                        try await self.ask(member.name, StoreInquiry(.shapes))
+                    let answer = await calls.deadlines.within(time) {
+                        try await inquiries.ask(member.name, StoreInquiry(.shapes))
                     }
                     return (member.incarnation, try? answer?.get())
                 }
@@ -115,7 +114,7 @@ extension HubRuntime {
 
 // MARK: - Renamed types
 
-extension HubRuntime {
+extension ReleaseShapes {
     /// A sentence for each kind that this node refuses.
     var refusedKinds: [String] { kinds.sorted().compactMap(environment.releases.refusal(of:)) }
 
@@ -144,25 +143,16 @@ extension HubRuntime {
     }
 
     private func hasEntities(of kind: ProcessKind) async throws(HubError) -> Bool {
-        if storage == nil { return try await !awakeEntities(of: kind).isEmpty }
+        if storage == nil { return try await !listing.awakeEntities(of: kind).isEmpty }
         var last: ChildID?
         repeat {
-            let page = try await storedEntities(of: kind, after: last)
+            let page = try await listing.storedEntities(of: kind, after: last)
             let found = page.all.flatMap(\.records).compactMap { try? $0.copy()?.child?.kind }
             // The prefix may belong to other processes whose ids have a colon too.
             if !found.isEmpty { return found.contains(kind) }
             last = page.next
         } while last != nil
         return false
-    }
-
-    /// Which of these kinds some member runs; `nil` unless all members answer in time.
-    func kindsRun(among kinds: Set<ProcessKind>) async -> [ProcessKind]? {
-        let question = kinds.map { KindQuestion(kind: $0, mustRun: true).row }
-        let answers = await calls.deadlines.within(ObservationLimits.timeout) {
-            try await self.askMembers(StoreInquiry(.kinds, question))
-        }
-        return try? answers?.get().map { KindQuestion(row: $0).kind }
     }
 }
 

@@ -4,13 +4,20 @@ internal import HubCore
 internal import HubStores
 internal import HubWire
 internal import Logging
-internal import Synchronization
 
-// Background upkeep of the store's ``TimerIndex``. One task deletes the entries that no state needs any more. Another
-// reads all states now and then, adds any entry that is missing, and cleans the states that hold removed data.
+/// Background upkeep of the store's ``TimerIndex``. One task deletes the entries that no state needs any more. Another
+/// reads all states now and then, adds any entry that is missing, and cleans the states that hold removed data.
+struct StoreTidier: HubPart {
+    let parts: HubParts
+    let timers: TimerSweep
+    let deploys: Deploys
 
-extension HubRuntime {
-    func tidyRepeatedly() async {
+    func start() {
+        parts.runUntilEnd { await tidyRepeatedly() }
+        parts.runUntilEnd { await searchTimerEntriesRepeatedly() }
+    }
+
+    private func tidyRepeatedly() async {
         var pause = Limits.sweepPause.lowerBound
         while (try? await Task.sleep(for: pause)) != nil {
             guard readsIndex else { continue }
@@ -65,7 +72,7 @@ extension HubRuntime {
     private func superseded(among timerEntries: [TimerIndexEntry], in storage: HubStorage) async throws
         -> [TimerIndexEntry]
     {
-        let share = timerShare
+        let share = timers.share
         let wall = calls.wall
         let own = timerEntries.filter { share.tidies($0, at: wall) }
         var found: [TimerIndexEntry] = []
@@ -80,22 +87,20 @@ extension HubRuntime {
 
 // MARK: - Missing index entries
 
-extension HubRuntime {
-    func searchTimerEntriesRepeatedly() async {
+extension StoreTidier {
+    private func searchTimerEntriesRepeatedly() async {
         var pause = Limits.sweepPause.lowerBound
         var hasEnded = false
         while (try? await Task.sleep(for: pause)) != nil {
             pause = Limits.sweepPause.lowerBound
             guard readsIndex, let storage else { continue }
             do {
-                if deploy.withLock({ $0.releases.leavesRemovedData }) {
+                if deploys.releases.leavesRemovedData {
                     hasEnded = false
-                    try await write([StoredForm.write(earlierReleaseSeenAt: calls.wall)], to: storage)
+                    try await storage.write(now: [StoredForm.write(earlierReleaseSeenAt: calls.wall)])
                 }
                 guard !hasEnded, TimerEntrySearch.isRun(on: calls.name, among: members, isShared: storage.isShared)
-                else {
-                    continue
-                }
+                else { continue }
                 let began = ContinuousClock.now
                 switch try await searchTimerEntries(in: storage) {
                 case .read: pause = TimerEntrySearch.pause(afterWorkingFor: began.duration(to: .now))
@@ -124,7 +129,7 @@ extension HubRuntime {
         let page = try await storage.records(after: search.last)
         try await addTimerEntries(for: page, in: storage)
         for record in page { try await compactIfNeeded(record, in: storage) }
-        try await write([StoredForm.write(search.advanced(to: page.last?.key.child))], to: storage)
+        try await storage.write(now: [StoredForm.write(search.advanced(to: page.last?.key.child))])
         return step
     }
 
@@ -136,40 +141,16 @@ extension HubRuntime {
             let copy = try? StoredForm.copy(from: value, version: record.version, at: 0), let kind = copy.child?.kind,
             let contents = try? FramedStateContents(copy.state), case let plan = calls.kinds.plan(of: kind),
             contents.needsCompaction(
-                isJournaled: plan?.systemState.isJournaled ?? !contents.changes.isEmpty, hasSecrets: hasSecrets(kind))
+                isJournaled: plan?.systemState.isJournaled ?? !contents.changes.isEmpty,
+                hasSecrets: plan?.hasSecrets == true)
         else { return }
-        guard let (_, found) = await lookUp([id]).first else {
+        guard let (_, found) = try await runtime.lookUp([id]).first else {
             throw HubStorage.Fault(description: "\(id) cannot be read")
         }
-        guard !isKnown(id), let found, let fault = await wake([found], atMost: Limits.callDeadline)[id] else { return }
+        guard !isKnown(id), let found, let fault = try await runtime.wake([found], atMost: Limits.callDeadline)[id]
+        else { return }
         if fault.code.isTransient, fault.code != .noOwner { throw fault }
         logger.warning("\(Escaped("\(id) keeps removed data in the store until it can wake: \(fault.message)"))")
-    }
-
-    private func hasSecrets(_ kind: ProcessKind) -> Bool {
-        (calls.kinds.plan(of: kind)?.type as? any Entity.Type)?.secretProperties.isEmpty == false
-    }
-
-    /// Returns a saved state without removed data, for a copy that is kept. It applies the journal of a kind that has
-    /// secrets, unless that fails.
-    func compacted(_ copy: FoundCopy, of child: Child) async -> FoundCopy {
-        var copy = copy
-        var applied: FramedStateContents.Encoded?
-        if calls.kinds.plan(of: child.kind)?.systemState.isJournaled == true, hasSecrets(child.kind), copy.hasState,
-            calls.penalties.penalty(of: ProcessID(hub: id, child: child.id), child.kind)?.last.site != .querying
-        {
-            let code = ProcessCode(.querying, of: child.id, child.kind, owner: handler.owner, on: instances)
-            applied = try? await code.run { [state = copy.state] in
-                try await FramedStateContents(instances.flattened(state, of: child, in: id)).state
-            }
-        }
-        copy.state = (try? copy.state.compacted(applied: applied)) ?? copy.state
-        return copy
-    }
-
-    private func write(_ writes: [StoreWrite], to storage: HubStorage) async throws {
-        let records = writes.map(storage.writer.record)
-        _ = try await storage.reader.inTime { try await storage.store.write(records) }
     }
 
     private func addTimerEntries(for states: [StoredRecord], in storage: HubStorage) async throws {
@@ -182,7 +163,15 @@ extension HubRuntime {
         let found = Dictionary(try await storage.reader.read(keys).map { ($0.key, StoredState($0)) }) { $1 }
         let missing = zip(needed, keys).compactMap { TimerEntrySearch.repair($0, found: found[$1]) }
         if missing.isEmpty { return }
-        try await write(missing.map { StoredForm.write($0) }, to: storage)
-        state.withLock { $0.index.timerEntriesWereAdded() }
+        try await storage.write(now: missing.map { StoredForm.write($0) })
+        timers.entriesWereAdded()
+    }
+}
+
+extension HubStorage {
+    /// Writes past the store's queue, and waits for the answer.
+    func write(now writes: [StoreWrite]) async throws {
+        let records = writes.map(writer.record)
+        _ = try await reader.inTime { [store] in try await store.write(records) }
     }
 }

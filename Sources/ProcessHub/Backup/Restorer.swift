@@ -3,23 +3,30 @@
 internal import HubCore
 internal import HubStores
 internal import HubWire
-internal import Synchronization
 
-// A node's side of a restore: writes the processes of a backup into a running hub, one ``RestoreStep`` at a time.
-// ``Restore`` is the client that orders the steps. All that a step relies on is in the stores, so a failed restore can
-// be repeated from any node.
-//
-// A sleeper's state is first saved as *dormant*, without its due time, so that its timers and sends do not run before
-// the other processes are restored. The last step *releases* it, by saving it again with the due time.
-//
-// A *head* is a saved state without its bytes.
+/// A node's side of a restore: writes the processes of a backup into a running hub, one ``RestoreStep`` at a time.
+/// ``Restore`` is the client that orders the steps. All that a step relies on is in the stores, so a failed restore can
+/// be repeated from any node.
+///
+/// A sleeper's state is first saved as *dormant*, without its due time, so that its timers and sends do not run before
+/// the other processes are restored. The last step *releases* it, by saving it again with the due time.
+///
+/// A *head* is a saved state without its bytes.
+struct Restorer: HubPart {
+    let parts: HubParts
+    let inquiries: StoreInquiries
+    let listing: ProcessListing
+    let backups: BackupSource
+    let timers: TimerSweep
+    let declared: [ChildID]
+    /// Whether children are placed by hashing, which ignores their preferred nodes.
+    let isHashed: Bool
 
-extension HubRuntime {
     /// The ids among these that have a process, awake or asleep.
     func existing(among ids: [ChildID]) async throws(HubError) -> [ChildID] {
         try await checkWritable()
-        await register(ids)
-        return try await existing(among: ids, heads(of: ids))
+        try await runtime.register(ids)
+        return try await existing(among: ids, listing.heads(of: ids))
     }
 
     private func existing(among ids: [ChildID], _ heads: [ChildID: StoredCopies]) async throws(HubError) -> [ChildID] {
@@ -37,7 +44,7 @@ extension HubRuntime {
     private func recorded(among ids: [ChildID]) async throws(HubError) -> [ChildID: Child] {
         guard let storage, storage.isShared else { return [:] }
         do {
-            return running(in: try await storage.reader.read(ids.map { storage.key(.child($0)) }))
+            return listing.running(in: try await storage.reader.read(ids.map { storage.key(.child($0)) }))
         } catch {
             throw HubError(.notStored, "the store cannot be read: \(error)", outcome: .notExecuted)
         }
@@ -53,7 +60,7 @@ extension HubRuntime {
         try await checkWritable()
         if step != .check { try checkClosed(for: restore) }
         // An entity that has never changed has no stored state, and may be known only to its host. Register it.
-        if step == .stop || step == .save { await register(entries.map(\.child.id)) }
+        if step == .stop || step == .save { try await runtime.register(entries.map(\.child.id)) }
         switch step {
         case .check:
             try await checkKinds(of: entries.map(\.child))
@@ -68,7 +75,7 @@ extension HubRuntime {
             let drainers = ids.map(\.drainer)
             let stopped = policy == .overwrite ? try await stopExisting(among: ids) : 0
             if try await stopExisting(among: drainers) > 0 {
-                try await askMembers(StoreInquiry(.discard, about: drainers))
+                try await inquiries.askMembers(StoreInquiry(.discard, about: drainers))
             }
             return stopped
         case .save: return try await save(entries, policy)
@@ -77,7 +84,7 @@ extension HubRuntime {
         case .release:
             try await saveTombstones(for: entries.filter { $0.child.kind == .drainer })
             let heads = entries.filter(\.wakesByItself).compactMap { try? StoredState($0.child.id, $0.copy.head) }
-            try await ask(replicaStores.map { ($0, StoreInquiry(.release, heads)) })
+            try await inquiries.askStores(StoreInquiry(.release, heads))
         }
         return 0
     }
@@ -100,10 +107,10 @@ extension HubRuntime {
         try checkClosed(for: restore)
         // An interrupted restore of another file may have recorded processes that are in no registry yet.
         if last == nil { try await tellMembers(StoreInquiry(.recall)) }
-        let page = try await listing(after: last, withStates: false)
-        let declared = Set(declared.map(\.id))
+        let page = try await listing.page(after: last, withStates: false)
+        let declared = Set(declared)
         _ = try await stopExisting(among: page.all.map(\.child.id).filter { !declared.contains($0) })
-        if page.next == nil { try await askMembers(StoreInquiry(.discard)) }
+        if page.next == nil { try await inquiries.askMembers(StoreInquiry(.discard)) }
         return page.next
     }
 
@@ -112,16 +119,16 @@ extension HubRuntime {
         _ = try ownStorage
         try await whenInformed()
         if isPartitioned { throw HubError(.partitioned, "hub \(id) has no quorum here", outcome: .notExecuted) }
-        try await checkReplicaStores()
+        try await listing.checkReplicaStores()
     }
 
     private func tellMembers(_ inquiry: StoreInquiry) async throws(HubError) {
-        try await ask(members.map { ($0.name, inquiry) })
+        try await inquiries.ask(members.map { ($0.name, inquiry) })
     }
 
     private func checkKinds(of children: [Child]) async throws(HubError) {
         let asked = children.map { KindQuestion(kind: $0.kind, mustRun: false, child: $0.id).row }
-        let answers = try await ask(members.map { ($0.name, StoreInquiry(.kinds, asked)) })
+        let answers = try await inquiries.ask(members.map { ($0.name, StoreInquiry(.kinds, asked)) })
         let known = Set(answers.joined().map { KindQuestion(row: $0).kind })
         guard let child = children.first(where: { !known.contains($0.kind) }) else { return }
         throw HubError(
@@ -129,11 +136,12 @@ extension HubRuntime {
     }
 
     private func stopExisting(among ids: [ChildID]) async throws(HubError) -> Int {
-        let heads = try await heads(of: ids)
+        let heads = try await listing.heads(of: ids)
         let taken = ids.filter { exists($0, heads[$0]) }
         if taken.isEmpty { return 0 }
         var count = 0
-        for (child, outcome) in try await stop(taken, StopOptions()).outcome().children {
+        let stop = try runtime.stop(taken, StopOptions(), keepsBackfills: false)
+        for (child, outcome) in try await stop.outcome().children {
             if let error = outcome.error(of: child) {
                 if error.code != .unknownProcess { throw error }
             } else {
@@ -146,18 +154,18 @@ extension HubRuntime {
     private func save(_ entries: [BackupEntry], _ policy: RestoreOptions.Existing) async throws(HubError) -> Int {
         var entries = entries
         let ids = entries.map(\.child.id)
-        var earlier = try await heads(of: ids)
+        var earlier = try await listing.heads(of: ids)
         if policy == .overwrite {
             if ids.contains(where: { exists($0, earlier[$0]) }) {
                 _ = try await stopExisting(among: ids)
-                earlier = try await heads(of: ids)
+                earlier = try await listing.heads(of: ids)
             }
         } else {
             let taken = Set(try await existing(among: ids, earlier))
             if policy == .refuse, let first = taken.min() { throw HubError(existing: first, in: id) }
             entries.removeAll { taken.contains($0.child.id) }
         }
-        if !entries.isEmpty { try await askMembers(StoreInquiry(.discard, about: entries.map(\.child.id))) }
+        if !entries.isEmpty { try await inquiries.askMembers(StoreInquiry(.discard, about: entries.map(\.child.id))) }
         if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
         try await saveStates(of: entries.filter(\.copy.hasState), over: earlier)
         return entries.count { !$0.child.kind.isSystem }
@@ -172,14 +180,16 @@ extension HubRuntime {
                     child: ChildID($0), version: FoundCopy.erased(at: drainer.copy.epoch.stamp).version, value: [])
             }
         }
-        let stored = try await heads(of: tombstones.map(\.child))
+        let stored = try await listing.heads(of: tombstones.map(\.child))
         tombstones.removeAll { stored[$0.child] != nil || isKnown($0.child) }
-        if !tombstones.isEmpty { try await ask(replicaStores.map { ($0, StoreInquiry(.save, tombstones)) }) }
+        if !tombstones.isEmpty { try await inquiries.askStores(StoreInquiry(.save, tombstones)) }
     }
 
     /// Advances the clock of epochs past the earlier stops, so that their tombstones do not erase what the restore
     /// writes.
-    private func observeStops() { _ = calls.observe(Epoch(Stamp(time: clock.highest, incarnation: calls.incarnation))) }
+    private func observeStops() {
+        _ = calls.observe(Epoch(Stamp(time: driver.inspect { $0.clock }.highest, incarnation: calls.incarnation)))
+    }
 
     /// Writes the backup's states under new epochs, so that they supersede the `earlier` ones, and verifies them.
     private func saveStates(of entries: [BackupEntry], over earlier: [ChildID: StoredCopies]) async throws(HubError) {
@@ -197,12 +207,12 @@ extension HubRuntime {
             for home in homes { portions[home, default: []].append(state) }
             points.append(copy.point)
         }
-        try await ask(
+        try await inquiries.ask(
             portions.flatMap { home, states in
                 states.batches(bytes: Limits.storeBatchBytes).map { (home, StoreInquiry(.save, $0)) }
             })
         // Read back, because a store refuses a stale or oversized state without failing the write.
-        let stored = try await heads(of: ids)
+        let stored = try await listing.heads(of: ids)
         for (id, point) in zip(ids, points) {
             // The restored state must be the newest, or an ancestor of the newest.
             guard let winner = stored[id]?.winner,
@@ -232,7 +242,7 @@ extension HubRuntime {
     /// Writes the registry entries of children that never sleep to the stores. ``startRestored()`` starts them later.
     private func record(_ entries: [BackupEntry], _ policy: RestoreOptions.Existing) async throws(HubError) {
         let ids = entries.map(\.child.id)
-        let heads = try await heads(of: ids)
+        let heads = try await listing.heads(of: ids)
         let recorded = try await recorded(among: ids)
         var records: [StoredState] = []
         observeStops()
@@ -250,14 +260,14 @@ extension HubRuntime {
             records.append(StoredState(child: child.id, version: [], value: value))
         }
         for batch in records.batches(bytes: Limits.storeBatchBytes) {
-            try await ask(replicaStores.map { ($0, StoreInquiry(.desire, batch)) })
+            try await inquiries.askStores(StoreInquiry(.desire, batch))
         }
     }
 }
 
 // MARK: - On each member
 
-extension HubRuntime {
+extension Restorer {
     /// Loads the restored children from the store into the registry. They are posted in one event, as at startup, so
     /// that all are registered before any of them starts.
     func startRestored() async throws {
@@ -300,6 +310,6 @@ extension HubRuntime {
         }
         try await untilWritten(heads.map(\.child))
         // Reset the timer index, because timers may be long overdue, and only a full sweep finds those.
-        state.withLock { $0.index = TimerIndex() }
+        timers.reset()
     }
 }

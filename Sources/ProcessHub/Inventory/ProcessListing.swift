@@ -5,11 +5,17 @@ internal import HubStores
 internal import HubWire
 internal import Synchronization
 
-// Lists every process of a hub page by page, for operators and backups, without waking any. It merges the registry with
-// the stores. The *head* of a state is its metadata without its bytes, which is enough for most listings.
-// A *copy* is one saved state. A store is either shared by all nodes, or a directory on each.
+/// Lists every process of a hub page by page, for operators and backups, without waking any. It merges the registry with
+/// the stores. The *head* of a state is its metadata without its bytes, which is enough for most listings.
+/// A *copy* is one saved state. A store is either shared by all nodes, or a directory on each.
+final class ProcessListing: HubPart {
+    let parts: HubParts
+    private let inquiries: StoreInquiries
+    /// How many listings have begun, and the cached ids for the next pages of the last one.
+    private let state = Mutex<(listings: Int, listedAhead: ListedAhead?)>((0, nil))
 
-extension HubRuntime {
+    init(_ parts: HubParts, _ inquiries: StoreInquiries) { (self.parts, self.inquiries) = (parts, inquiries) }
+
     struct ListedProcess {
         let child: Child
         let isAsleep: Bool
@@ -17,7 +23,7 @@ extension HubRuntime {
         let copy: FoundCopy?
     }
 
-    struct Listing {
+    struct Page {
         var all: [ListedProcess] = []
         /// The processes that a backup must leave out, because their newest states cannot be read.
         var unreadable: [ChildID] = []
@@ -29,7 +35,7 @@ extension HubRuntime {
     ///
     /// - Parameter withStates: `true` for a backup, which gets whole states and only what a full restart would bring
     ///   back. Otherwise only the heads of states are read, and processes that are not stored are included.
-    func listing(after last: ChildID?, withStates: Bool) async throws(HubError) -> Listing {
+    func page(after last: ChildID?, withStates: Bool) async throws(HubError) -> Page {
         try await whenInformed()
         var pages = StatePages()
         var recorded = [ChildID: Child]()
@@ -43,9 +49,9 @@ extension HubRuntime {
         if storage != nil {
             try await checkReplicaStores()
             let question = StoreInquiry(withStates ? .page : .heads, about: last.map { [$0] } ?? [])
-            for page in try await ask(replicaStores.map { ($0, question) }) { pages.add(page) }
+            for page in try await inquiries.askStores(question) { pages.add(page) }
         }
-        var listing = Listing(next: pages.horizon)
+        var listing = Page(next: pages.horizon)
         for (id, states) in pages.merged {
             let stored = StoredCopies(states)
             let awake = (isKnown(id) ? child(id) : nil) ?? recorded[id]
@@ -57,7 +63,6 @@ extension HubRuntime {
                 listing.all.append(ListedProcess(child: child, isAsleep: awake == nil, copy: stored.winner))
             }
         }
-        if withStates { applyPinnedStates(into: &listing, after: last) }
         return listing
     }
 
@@ -65,8 +70,7 @@ extension HubRuntime {
     /// every process that existed when it began.
     private func awakeIDs(after last: ChildID?) -> [ChildID] {
         let all = (0..<calls.table.partCount).lazy.flatMap { self.calls.table.registryEntries(of: self.id, inPart: $0) }
-            .map(
-                \.id)
+            .map(\.id)
         let (known, listings) = state.withLock { state in
             if last == nil { state.listings += 1 }
             return (state.listedAhead.take(), state.listings)
@@ -133,42 +137,52 @@ extension HubRuntime {
         var states: [StoredState] = []
         for first in stride(from: 0, to: ids.count, by: Limits.storePage) {
             let question = StoreInquiry(.find, about: ids[first...].prefix(Limits.storePage))
-            states += try await ask(replicaStores.map { ($0, question) }).joined()
+            states += try await inquiries.askStores(question).joined()
         }
         return Dictionary(grouping: states, by: \.child).mapValues(StoredCopies.init)
     }
+}
 
-    /// The stored epochs of the sleeping processes among `ids`. A stop needs nothing else, so it works even if their
-    /// states are unreadable.
-    ///
-    /// - Parameter time: how long to wait for heads after a lookup has failed.
-    func epochsOfSleepers(among ids: [ChildID], within time: Duration) async throws -> [ChildID: Epoch] {
-        var epochs: [ChildID: Epoch] = [:]
-        do {
-            for sleeper in try await sleeping(ids) { epochs[sleeper.child.id] = sleeper.epoch }
-        } catch let error as HubError where error.code == .notStored {
-            let stored = await calls.deadlines.within(time) {
-                try await self.checkReplicaStores()
-                return try await self.heads(of: ids).filter(\.value.mayBeAsleep).mapValues(\.epoch)
-            }
-            guard case .success(let epochs)? = stored else { throw error }
-            return epochs
-        }
-        // With directories, a lookup skips a copy that it cannot read. Add the epochs of such copies here.
-        guard let storage, storage.hasSleepers else { return epochs }
-        for state in (try? await storage.heads(of: ids.filter { epochs[$0] == nil }))?.undecodable ?? [] {
-            epochs[state.child] = StoredCopies([state]).epoch
-        }
-        return epochs
+// Full scans, for the queries that no index answers. The states of a kind come from the stores or, in a hub without a
+// store, from the running instances.
+
+extension ProcessListing {
+    typealias Scanned = (id: ChildID, records: [StoredState])
+
+    /// The next stored entities of a kind by id. A page may be empty before the end, where `next` is `nil`.
+    func storedEntities(of kind: ProcessKind, after last: ChildID?) async throws(HubError) -> (
+        all: [Scanned], next: ChildID?
+    ) {
+        try await checkReplicaStores()
+        // An entity's id is `kind:name`. In ASCII, `9` comes just before the colon and `;` just after, so these bounds
+        // enclose all ids of the kind.
+        let start = ChildID("\(kind.rawValue)9\u{10FFFF}")
+        let end = ChildID("\(kind.rawValue);")
+        var pages = StatePages()
+        for page in try await inquiries.askStores(StoreInquiry(.page, about: [last ?? start])) { pages.add(page) }
+        let all = pages.merged.filter { $0.id.entityName?.kind == kind && $0.states.contains { !$0.value.isEmpty } }
+        return (all.map { ($0.id, $0.states) }, pages.horizon.flatMap { $0 < end ? $0 : nil })
     }
 
-    func storedCopy(of child: ChildID) async throws(HubError) -> FoundCopy? {
-        try await whenInformed()
-        guard storage != nil else { return nil }
-        switch await durability.find({ .lookupAsked($0, child) }) {
-        case .found(let copy): return copy
-        case .unreachable(let why): throw HubError(.notStored, "\(child): \(why)", outcome: .notExecuted)
-        default: return nil
+    /// The answer to ``StoreInquiry/Topic/entities``.
+    func knownEntities(of kind: ProcessKind) -> [KnownEntity] {
+        calls.table.registryEntries(of: id).filter { $0.kind == kind && $0.id.entityName?.kind == kind }.map {
+            KnownEntity(id: $0.id, epoch: $0.host?.epoch.bytes ?? [], host: $0.host?.node)
+        }
+    }
+
+    /// The entities of a kind in a hub without a store, with their hosts. It asks all members, because this one may
+    /// not have heard yet of an entity that has answered a call.
+    func awakeEntities(of kind: ProcessKind) async throws(HubError) -> [ChildID: NodeName?] {
+        let rows = try await inquiries.askMembers(StoreInquiry(.entities, [EntitiesQuestion(kind: kind).row]))
+        let known = rows.map { ($0.child, KnownEntity(row: $0)) }
+        return Dictionary(known) { $0.epoch.lexicographicallyPrecedes($1.epoch) ? $1 : $0 }.mapValues(\.host)
+    }
+
+    /// The current states of these running entities. An instance that is busy or has left its host is omitted.
+    func liveStates(of entities: some Sequence<(id: ChildID, host: NodeName)>) async throws(HubError) -> [Scanned] {
+        try await inquiries.ask(entities.map { ($0.host, StoreInquiry(.live, about: [$0.id])) }).joined().map {
+            ($0.child, [$0])
         }
     }
 }

@@ -6,28 +6,30 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-// Maintains the store's indexes for queries. A state is saved with its *fields*, the values that queries filter and
-// sort by. A *gap* is a stored state that lacks them, or was saved with another `stateVersion`. A background task
-// decodes such states and backfills their fields, unless the state has changed meanwhile.
+/// Maintains the store's indexes for queries. A state is saved with its *fields*, the values that queries filter and
+/// sort by. A *gap* is a stored state that lacks them, or was saved with another `stateVersion`. A background task
+/// decodes such states and backfills their fields, unless the state has changed meanwhile.
+final class FieldFiller: HubPart {
+    let parts: HubParts
+    /// How many stored entities of each kind lack fields, and a latch that opens when a query has met such entities.
+    private let state = Mutex((gaps: [ProcessKind: Int](), gapsEncountered: Latch()))
 
-extension HubRuntime {
-    var fieldIndex: (any FieldIndexing)? { storage?.store as? any FieldIndexing }
+    init(_ parts: HubParts) { self.parts = parts }
+
+    var index: (any FieldIndexing)? { storage?.store as? any FieldIndexing }
+
+    func gaps(of kind: ProcessKind) -> Int { state.withLock { $0.gaps[kind] ?? 0 } }
+
+    /// Triggers a backfill.
+    func queryMetGaps() { state.withLock { $0.gapsEncountered }.open() }
 
     /// Starts the two background tasks, if the store can index and some kind has fields.
-    func watchFields() {
+    func start() {
         let types = kinds.sorted().compactMap(calls.kinds.plan(of:)).filter(\.hasFields)
             .compactMap { $0.type as? any Entity.Type }
-        guard let index = fieldIndex, !types.isEmpty else { return }
-        // The tasks end when the hub does.
-        let tasks = [
-            Task.detached { await self.keepIndexes(of: index) },
-            Task.detached { await self.keepFilling(types, in: index) },
-        ]
-        let isOver = state.withLock { state in
-            if !state.isOver { state.hubTasks += tasks }
-            return state.isOver
-        }
-        if isOver { for task in tasks { task.cancel() } }
+        guard let index, !types.isEmpty else { return }
+        parts.runUntilEnd { await self.keepIndexes(of: index) }
+        parts.runUntilEnd { await self.keepFilling(types, in: index) }
     }
 
     /// Has the store build any missing indexes periodically, and logs its advice.

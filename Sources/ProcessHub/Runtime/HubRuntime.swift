@@ -10,48 +10,26 @@ internal import Synchronization
 /// membership, messages from peers and callers' operations. ``HubEffectHandler`` performs the machine's effects.
 ///
 /// This file has the hub's setup and its lifecycle, from `prepare` and `begin` to `drain` and `end`, which
-/// ``NodeComponent`` documents. Wakes, timers, operations and backups are in the extensions beside it.
+/// ``NodeComponent`` documents. Wakes and operations are in the extensions beside it. Every other job has a service.
 ///
 /// The hub is *informed* once it has synchronized its registry with the members.
-final class HubRuntime: NodeComponent {
+final class HubRuntime: NodeComponent, HubPart, HubOperations {
     struct State {
-        var view: MemberView?
         var hasBegun = false
         var hasAwaitedDeclared = false
-        var isLeaving = false
         var hasAnnouncedShutdown = false
-        var isOver = false
-        var index = TimerIndex()
-        var listings = 0
-        /// The cached ids for the next pages of a listing.
-        var listedAhead: ListedAhead?
-        var hubTasks: [Task<Void, Never>] = []
-        /// The initial state of each entity type. Queries need it to fill in properties that stored states lack.
-        var freshStates: [ObjectIdentifier: any Sendable] = [:]
-        /// How many stored entities of each kind lack fields.
-        var gaps: [ProcessKind: Int] = [:]
-        /// Opens when a query has met such entities, which triggers a backfill.
-        var gapsEncountered = Latch()
     }
 
-    let id: HubID
-    let kinds: Set<ProcessKind>
+    let parts: HubParts
     let ignoredKinds: Set<ProcessKind>
     let jobNames: [String]
     let backfillNames: [String]
-    /// Opens when the first attempt to store this release's properties has ended.
-    let isReleaseRecorded = Latch()
     /// The calls that the hub's gateways expose to apps; `nil` unless the hub was made for a schema.
     let exposed = Mutex<[ExposedCall]?>(nil)
-    let instances: Instances
-    let logger: Logger
     let hooks: HookDispatcher
-    let environment: HubEnvironment
     let declared: [Child]
     /// The declared children whose first start on this node has no final outcome yet.
     let declaring: Mutex<Set<ChildID>>
-    let driver: Driver<HubMachine>
-    let handler: HubEffectHandler
     private let distribution: HubDistribution
     /// Loads the stored registry before the hub begins.
     private let recall: StoreRecall?
@@ -61,12 +39,22 @@ final class HubRuntime: NodeComponent {
     /// Whether replicas may be active too, so that lookups must list them.
     let mayHaveSeveralActive: Bool
     let state = Mutex(State())
-    let deploy: Mutex<DeployState>
-    let inquiries = Questions<[UInt8]>()
     let wakes: Wakes
-    let signingKey = Mutex(SigningKey.Cache())
 
-    var calls: CallDriver { instances.calls }
+    // The services. Each owns its state and its tasks.
+    let inquiries: StoreInquiries
+    let listing: ProcessListing
+    let timers: TimerSweep
+    let tidier: StoreTidier
+    let fields: FieldFiller
+    let histories: Histories
+    let releases: ReleaseShapes
+    let deploys: Deploys
+    let backups: BackupSource
+    let restorer: Restorer
+    let signingKeys: SigningKeys
+    let reauthorizers: Reauthorizers
+
     var operations: PendingOperations { handler.operations }
 
     /// - Parameter clock: the logical clock of an earlier hub with this id on this node.
@@ -84,7 +72,7 @@ final class HubRuntime: NodeComponent {
         let machine = HubMachine(
             hub: id, node: calls.name, incarnation: calls.incarnation, seed: .random(in: 0 ... .max),
             settings: settings, clock: clock)
-        environment = calls.makeEnvironment(
+        let environment = calls.makeEnvironment(
             configuration.dependencies, configuration.interceptors, store: configuration.store)
         let hooks = HookDispatcher(
             calls.deadlines, codec: calls.codec, faults: HookFaults(logger: logger, meters: calls.meters),
@@ -95,41 +83,51 @@ final class HubRuntime: NodeComponent {
             environment: environment)
         handler.hasUnregistered.store(!settings.unregisteredKinds.isEmpty, ordering: .relaxed)
         let distribution = HubDistribution(configuration.distribution, handler, calls)
-        self.id = id
-        self.kinds = kinds
         ignoredKinds = configuration.ignoredKinds
         jobNames = configuration.jobs.map(\.name)
         backfillNames = configuration.declaredBackfills.map(\.name)
-        self.instances = instances
-        self.logger = logger
-        self.handler = handler
         self.hooks = hooks
         self.distribution = distribution
         setup = SetupWatch(configuration.store, configuration.authority, logger)
         recall = handler.storage.map { StoreRecall($0, for: handler.durability, calls.deadlines, logger) }
         isHashed = configuration.distribution is RendezvousHashing
-        deploy = Mutex(DeployState(configuration, calls))
         wakes = Wakes(of: id, calls)
         declared = configuration.children
         declaring = Mutex(Set(settings.declared))
         mayHaveSeveralActive =
             settings.hasReplicas && (configuration.redundancy as? ReplicatedInstances)?.model != .activePassive
         // Spacing coalesces ticks: finished operations leave many timers that expire with nothing to do.
-        driver = Driver(machine, spacing: Limits.tickSpacing, onPerformed: { handler.flushAfterEffects() }) {
+        let driver = Driver(machine, spacing: Limits.tickSpacing, onPerformed: { handler.flushAfterEffects() }) {
             if case .place(let question) = $0 { distribution.ask(question) } else { handler.perform($0) }
         }
+        parts = HubParts(id, kinds, environment, driver, handler)
+        inquiries = StoreInquiries(parts: parts)
+        listing = ProcessListing(parts, inquiries)
+        timers = TimerSweep(parts, inquiries, wakes, ignoring: ignoredKinds)
+        deploys = Deploys(parts, inquiries, wakes, configuration)
+        tidier = StoreTidier(parts: parts, timers: timers, deploys: deploys)
+        fields = FieldFiller(parts)
+        histories = Histories(parts, inquiries)
+        releases = ReleaseShapes(parts: parts, inquiries: inquiries, listing: listing, ignoredKinds: ignoredKinds)
+        backups = BackupSource(parts: parts, inquiries: inquiries, listing: listing)
+        restorer = Restorer(
+            parts: parts, inquiries: inquiries, listing: listing, backups: backups, timers: timers,
+            declared: declared.map(\.id), isHashed: isHashed)
+        signingKeys = SigningKeys(parts)
+        reauthorizers = Reauthorizers(parts)
         bindParts()
     }
 
     private func bindParts() {
         let handler = handler
-        wakes.start(for: self)
+        parts.state.withLock { $0.runtime = self }
+        wakes.start { [weak self] in self?.perform($0) }
         bindLists()
         // If the store has lost writes or was replaced, read the whole timer index again: it may now have entries at
         // times that were already swept.
-        handler.fitness.bind { [weak self] in self?.state.withLock { $0.index = TimerIndex() } }
-        recall?.bind { [weak self] in self?.adopt($0) }
-        handler.votes?.bind { [weak self] in self?.adopt($0) }
+        handler.fitness.bind { [weak self] in self?.timers.reset() }
+        recall?.bind { [weak self] in self?.restorer.adopt($0) }
+        handler.votes?.bind { [weak self] in self?.restorer.adopt($0) }
         operations.bind { [weak self] in self?.perform($0) }
         handler.bind { [driver] event in
             switch event {
@@ -164,17 +162,41 @@ final class HubRuntime: NodeComponent {
                     self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
                 }, durability: handler.durability,
                 isInformed: { handler.isInformed.load(ordering: .acquiring) },
-                exemptFromBackup: { [weak self] in await self?.exemptFromBackup($0) },
-                isDamaged: { [weak self] in await self?.isDamaged($0) == true }))
+                exemptFromBackup: { [weak self] in await self?.backups.exemptFromBackup($0) },
+                isDamaged: { [weak self] in await self?.listing.isDamaged($0) == true }))
+    }
+
+    private func bindLists() {
+        handler.lists.bind(
+            LiveLists.HubCallbacks(
+                send: { [weak self] message, node in
+                    guard let self else { return }
+                    if node == calls.name { return received(.lists(message), from: node) }
+                    _ = handler.sender.send(now: .systemState(.lists(message)), to: node)
+                },
+                trouble: { [weak self] in self?.troubleOfLists },
+                isSaving: { [weak self] in self?.isSaving == true }))
+    }
+
+    /// Why live lists cannot be kept current now; `nil` if they can.
+    private var troubleOfLists: HubError? {
+        if isPartitioned {
+            return HubError(.partitioned, "a live list: this node has no quorum", outcome: .notExecuted)
+        }
+        guard isStoreSilent else { return nil }
+        return HubError(.notStored, "a live list: the store does not answer", outcome: .notExecuted)
+    }
+
+    /// Whether a write or a commit is in flight, or the node is short of processor time.
+    private var isSaving: Bool {
+        storage?.writer.isWriting == true || handler.transactions?.committer?.isCommitting == true
+            || calls.admissions.watch.lacksProcessor
     }
 }
 
 // MARK: - Node events
 
 extension HubRuntime {
-    var storage: HubStorage? { handler.storage }
-    var isStoreSilent: Bool { storage?.reader.isSilent == true || handler.votes?.fault != nil }
-    var durability: Durability { handler.durability }
     var authorityClient: AuthorityClient? { handler.authorityClient }
 
     var mayJoin: Bool { recall?.mayJoin.isOpen ?? true }
@@ -206,7 +228,9 @@ extension HubRuntime {
         if isOver { return }
         state.withLock { $0.hasBegun = true }
         setup.start()
-        describeKinds()
+        for plan in kinds.sorted().compactMap(calls.kinds.plan(of:)) where !plan.kind.isSystem {
+            logger.info("in a crash, \(plan.kind) loses \(durability.settings.crashCost(of: plan.kind))")
+        }
         durability.memory.start()
         let recalled = recall?.hubBegins { [driver] in driver.post($0) }
         durability.driver.start()
@@ -217,9 +241,14 @@ extension HubRuntime {
         operations.begin()
         distribution.begin()
         ensureDeclared()
-        watchTimers()
-        watchReleases()
-        watchFields()
+        // In a test cluster, the test's clock triggers these reads of the store instead.
+        if storage != nil, calls.testHooks == nil {
+            timers.start()
+            tidier.start()
+            histories.start()
+        }
+        releases.start()
+        fields.start()
         watchStalls()
     }
 
@@ -229,47 +258,32 @@ extension HubRuntime {
             if own.members.contains(where: { $0.name != calls.name }) { recall?.sawMember() }
             return
         }
-        if state.withLock({ $0.view == nil }) {
+        if parts.state.withLock({ $0.view == nil }) {
             // The node may have a view before it announces the hub, as it does when it has no seeds.
             guard own.contains(calls.name) else { return }
             // The first view can make the hub ready, and a ready hub has members.
-            state.withLock { $0.view = own }
+            parts.state.withLock { $0.view = own }
         }
-        membersWillChange(to: own.members)
-        learnReleases(of: own.members)
+        restorer.membersWillChange(to: own.members)
+        deploys.learnReleases(of: own.members)
+        handler.signals.change { $0.members = Set(own.members.map(\.name)) }
         handler.see(own)
         durability.post(.viewChanged(own))  // Before the view can start any instance.
         if own[calls.name]?.service == .inService { storage?.remember(members: own.members.map(\.name)) }
         driver.post(.viewChanged(own))
         // Post first: code that sees a new member may send a child there, so the machine must know the member.
-        state.withLock { $0.view = own }
+        parts.state.withLock { $0.view = own }
         handler.systemStates.membersChanged()
-        handler.systemStates.lists.see(members: own.members.map(\.name), areAsked: storage?.store.isShared != true)
+        handler.lists.see(members: own.members.map(\.name), areAsked: storage?.store.isShared != true)
         wakes.see(own.members)
         if isLeaving { calls.sender.informed(of: id) }
     }
 
     var clock: StampClock { driver.inspect { $0.clock } }
 
-    var members: [Member] { state.withLock { $0.view?.members ?? [] } }
-
-    /// Whether the initial sync of the registry with the members is complete.
-    var isInformed: Bool { handler.isInformed.load(ordering: .acquiring) }
-    /// After a full restart, whether the members that may hold newer state have returned or timed out.
-    var areFormerMembersBack: Bool { driver.inspect { $0.areFormerMembersBack(at: Clock.elapsed()) } }
     var hasSteppedAside: Bool { handler.hasSteppedAside.load(ordering: .relaxed) }
 
     var isRedistributing: Bool { handler.isRedistributing.load(ordering: .relaxed) }
-
-    /// The specification of the child with this id, if the registry says that it should run.
-    func child(_ id: ChildID) -> Child? { Self.child(id, of: driver) }
-
-    private static func child(_ id: ChildID, of driver: Driver<HubMachine>) -> Child? {
-        driver.inspect { machine -> Child? in
-            guard let slot = machine.registry.peek(id) else { return nil }
-            return machine.registry.recordedChild(of: slot)
-        }
-    }
 
     /// The nodes that have an instance of a child, starting with the one that receives calls.
     func replicas(of id: ChildID) -> [(node: NodeName, role: Role)] {
@@ -298,9 +312,6 @@ extension HubRuntime {
         }
     }
 
-    var isOver: Bool { state.withLock { $0.isOver } }
-    var isPartitioned: Bool { handler.isPartitioned.load(ordering: .relaxed) }
-
     /// Tells the machines that the missing members are gone for good.
     func resetClusterSize() {
         driver.post(.clusterSizeReset)
@@ -317,21 +328,12 @@ extension HubRuntime {
         state.withLock { $0.hasAwaitedDeclared = true }
     }
 
-    /// Waits until the lookups include the children on all members.
-    func whenInformed() async throws(HubError) {
-        try calls.refuseBeforeStart("hub \(id)")
-        guard await handler.ready.waitUnlessCancelled() else { throw cancelled() }
-        if isOver { throw left() }
-    }
-
-    private func cancelled() -> HubError {
-        HubError(.cancelled, "cancelled while waiting for hub \(id)", outcome: .notExecuted)
-    }
-
     func linkUp(_ peer: NodeName, _ incarnation: Incarnation) {
-        sendRestoreStatus(to: [peer])
+        restorer.sendRestoreStatus(to: [peer])
         driver.post(.linkUp(peer, incarnation))
         durability.post(.linkUp(peer))
+        handler.signals.change { $0.machine.linked() }
+        handler.lists.tell { machine, _ in machine.linked(peer) }
         handler.systemStates.linked(peer)
     }
 
@@ -383,7 +385,7 @@ extension HubRuntime {
             return (true, false)
         case .copy(let message): return (true, durability.add(message, from: peer))
         case .systemState(let message):
-            handler.systemStates.received(message, from: peer)
+            received(message, from: peer)
             return (true, false)
         case .move(.state(let child, let epoch, let state)) where state.continues != nil:
             // The message has only the end of a journal. Complete it from the part that is here, or decline the move.
@@ -395,6 +397,16 @@ extension HubRuntime {
         let result = driver.add(.received(message, from: peer, connection.incarnation), from: peer, bytes: bytes)
         if !result.hasRoom { calls.meters.count(.droppedMessage) }
         return result
+    }
+
+    private func received(_ message: SystemStateMessage, from peer: NodeName) {
+        switch message {
+        case .signals(let child, let message):
+            handler.signals.change { $0.machine.received(message, of: child, from: peer) }
+        case .lists(let message): handler.lists.tell { $0.received(message, from: peer, at: $1) }
+        case .reauthorize, .reauthorized: reauthorizers.received(message, from: peer)
+        default: handler.systemStates.received(message, from: peer)
+        }
     }
 
     func announceShutdown(within time: Duration) async {
@@ -427,7 +439,7 @@ extension HubRuntime {
 
     /// Has the machine move or stop all children, and logs the result.
     private func moveOff(within time: Duration) async {
-        state.withLock { $0.isLeaving = true }
+        parts.state.withLock { $0.isLeaving = true }
         calls.sender.informed(of: id)
         driver.post(.drainAsked(deadline: time))
         guard hasBegun else { return }
@@ -441,8 +453,6 @@ extension HubRuntime {
             level: isLast ? .info : .warning, "stopped children that could not be moved to another member",
             metadata: ["moved": "\(moved)", "left": "\(left.count)", "children": "\(shown)"])
     }
-
-    var isLeaving: Bool { state.withLock { $0.isLeaving } }
 
     func hasNoSuccessor(_ child: ChildID) -> Bool {
         guard isLeaving else { return false }
@@ -466,7 +476,7 @@ extension HubRuntime {
         }
         await handler.systemStates.waitForOrphanSends(by: end)
         await handler.traps.untilWritten()
-        await untilReleaseIsRecorded()
+        if hasBegun { await releases.untilRecorded() }
         // The members that took the children have their states and will write them.
         guard let storage, isLast || !handler.drainResult.withLock({ $0.left.isEmpty }) else { return }
         let isQueued = Latch()
@@ -497,10 +507,12 @@ extension HubRuntime {
     }
 
     func end() {
-        state.withLock { $0.isOver = true }
+        parts.end()
         operations.close()
-        for task in state.withLock({ $0.hubTasks }) { task.cancelElsewhere() }
         handler.systemStates.end()
+        handler.lists.end()
+        handler.signals.change { $0.isOver = true }
+        reauthorizers.questions.giveUp()
         calls.penalties.replace(with: RestoreStatus(), of: id)
         recall?.end()
         setup.end()

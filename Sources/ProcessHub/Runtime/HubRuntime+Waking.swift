@@ -9,90 +9,7 @@ internal import Synchronization
 // store, to search the members or to start it, and `perform` does that. When the wake ends, the waiting calls are
 // routed again. Timers and operations wake children through the `wake` functions at the end of this file.
 
-/// Runs a hub's ``WakeMachine``, and performs its effects. It decides nothing.
-final class Wakes: Sendable {
-    private struct State {
-        weak var hub: HubRuntime?
-        var spans: [ChildID: @Sendable (HubError?) -> Void] = [:]
-        /// Which member owns which ids, by their hashes.
-        var owners = HashRange.empty
-        var waitersByTicket: [UInt64: Promise<HubError?>] = [:]
-        var lastTicket: UInt64 = 0
-    }
-
-    private final class Shared: Sendable {
-        let state = Mutex(State())
-    }
-
-    private let shared = Shared()
-    fileprivate let driver: Driver<WakeMachine<HubError>>
-
-    init(of hub: HubID, _ calls: CallDriver) {
-        let machine = WakeMachine<HubError> { [table = calls.table] in table[ProcessID(hub: hub, child: $0)] != nil }
-        driver = Driver(machine) { [shared] effect in shared.state.withLock { $0.hub }?.perform(effect) }
-    }
-
-    func start(for hub: HubRuntime) {
-        shared.state.withLock { $0.hub = hub }
-        driver.start()
-    }
-
-    func redirected(_ child: ChildID, to route: Route) { driver.postSoon(.redirected(child, route)) }
-
-    func see(_ members: [Member]) {
-        let candidates = members.filter { $0.service == .inService }.map {
-            PlacementView.Candidate(name: $0.name, weight: $0.traits.weight)
-        }
-        shared.state.withLock { $0.owners = HashRange(candidates) }
-        driver.post(.membersChanged(members.incarnations))
-    }
-
-    /// Those of the children that a wake has found running on another node since this time.
-    func located(among children: [ChildID], since: Instant) -> Set<ChildID> {
-        driver.inspect { machine in Set(children.filter { machine.hasLocated($0, since: since) }) }
-    }
-
-    func likelyOwner(of child: ChildID) -> NodeName? {
-        shared.state.withLock { $0.owners.owner(ofHash: SlotTable.hash(child.rawValue)) }
-    }
-
-    /// Wakes children that were already found in the store.
-    ///
-    /// - Returns: a promise for each sleeper, which is fulfilled when its wake ends: with the error, or `nil` on
-    ///   success.
-    fileprivate func wake(_ sleepers: [SleepingChild], mayStayUnregistered: (Child) -> Bool) -> [Promise<HubError?>] {
-        let ends = sleepers.map { _ in Promise<HubError?>() }
-        let events = zip(sleepers, ends).map { sleeper, end -> WakeEvent<HubError> in
-            let ticket = shared.state.withLock { state in
-                state.lastTicket += 1
-                state.waitersByTicket[state.lastTicket] = end
-                return state.lastTicket
-            }
-            return .needed(
-                sleeper.child, sleptUnder: sleeper.epoch, mayStayUnregistered: mayStayUnregistered(sleeper.child),
-                ticket: ticket)
-        }
-        driver.post(contentsOf: events)
-        return ends
-    }
-
-    fileprivate func woken(_ ticket: UInt64, _ fault: HubError?) {
-        shared.state.withLock { $0.waitersByTicket.removeValue(forKey: ticket) }?.fulfill(fault)
-    }
-
-    fileprivate func beginSpan(of child: ChildID, _ spans: HubSpans) {
-        shared.state.withLock { if $0.spans[child] == nil { $0.spans[child] = spans.beginWake(of: child) } }
-    }
-
-    fileprivate func endSpan(of child: ChildID, _ fault: HubError?) {
-        shared.state.withLock { $0.spans.removeValue(forKey: child) }?(fault)
-    }
-}
-
 extension HubRuntime {
-    /// Whether this node's read table has the child. It lacks sleeping children, and unregistered ones on other nodes.
-    func isKnown(_ child: ChildID) -> Bool { calls.table[ProcessID(hub: id, child: child)] != nil }
-
     private var routingFacts: RoutingFacts {
         RoutingFacts(isInformed: isInformed, isPartitioned: isPartitioned, hasUnregistered: hasUnregistered)
     }
@@ -153,7 +70,7 @@ extension HubRuntime {
         }
     }
 
-    fileprivate func perform(_ effect: WakeEffect<HubError>) {
+    func perform(_ effect: WakeEffect<HubError>) {
         switch effect {
         case .lookUp(let children) where awaitsFormerMembers:
             // The task ends when the members are back, or the hub has ended.
@@ -212,7 +129,6 @@ extension HubRuntime {
             }
         }
     }
-
 }
 
 // MARK: - Operations on children that may be asleep
@@ -259,6 +175,30 @@ extension HubRuntime {
             if case .success(let sleeper) = result { found.append((child, sleeper)) }
         }
         return found
+    }
+
+    /// The stored epochs of the sleeping processes among `ids`. A stop needs nothing else, so it works even if their
+    /// states are unreadable.
+    ///
+    /// - Parameter time: how long to wait for heads after a lookup has failed.
+    func epochsOfSleepers(among ids: [ChildID], within time: Duration) async throws -> [ChildID: Epoch] {
+        var epochs: [ChildID: Epoch] = [:]
+        do {
+            for sleeper in try await sleeping(ids) { epochs[sleeper.child.id] = sleeper.epoch }
+        } catch let error as HubError where error.code == .notStored {
+            let stored = await calls.deadlines.within(time) {
+                try await self.listing.checkReplicaStores()
+                return try await self.listing.heads(of: ids).filter(\.value.mayBeAsleep).mapValues(\.epoch)
+            }
+            guard case .success(let epochs)? = stored else { throw error }
+            return epochs
+        }
+        // With directories, a lookup skips a copy that it cannot read. Add the epochs of such copies here.
+        guard let storage, storage.hasSleepers else { return epochs }
+        for state in (try? await storage.heads(of: ids.filter { epochs[$0] == nil }))?.undecodable ?? [] {
+            epochs[state.child] = StoredCopies([state]).epoch
+        }
+        return epochs
     }
 
     /// The sleeping children among `ids`, looked up in the stores with limited concurrency.

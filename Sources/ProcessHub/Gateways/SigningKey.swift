@@ -10,13 +10,6 @@ internal import Synchronization
 /// compare theirs with the store's and the members' from time to time. A wrong or lost key costs each client one
 /// snapshot, so no failure here is an error.
 struct SigningKey: Codable, Equatable, Sendable {
-    struct Cache {
-        var known: SigningKey?
-        /// The result of the last comparison that has ended.
-        var agreed: SigningKey?
-        var comparison: (task: Task<SigningKey, Never>, began: Instant)?
-    }
-
     /// Higher for an older key, so that a store refuses a newer one.
     let version: [UInt8]
     let secret: [UInt8]
@@ -28,16 +21,29 @@ struct SigningKey: Codable, Equatable, Sendable {
     }
 }
 
-extension HubRuntime {
+/// Finds the ``SigningKey`` of a hub, and caches it.
+final class SigningKeys: HubPart {
+    private struct Cache {
+        var known: SigningKey?
+        /// The result of the last comparison that has ended.
+        var agreed: SigningKey?
+        var comparison: (task: Task<SigningKey, Never>, began: Instant)?
+    }
+
+    let parts: HubParts
+    private let cache = Mutex(Cache())
+
+    init(_ parts: HubParts) { self.parts = parts }
+
     /// The key to sign and to verify with. Only the first use waits.
     ///
     /// - Parameter askMembers: returns the keys that the members know.
-    func signingSecret(askMembers: @escaping @Sendable () async -> [SigningKey]) async -> [UInt8] {
+    func secret(askMembers: @escaping @Sendable () async -> [SigningKey]) async -> [UInt8] {
         let now = Clock.elapsed()
-        let (agreed, task) = signingKey.withLock { cache in
+        let (agreed, task) = cache.withLock { cache in
             let recent = cache.comparison.flatMap { $0.began.duration(to: now) < Limits.signingKeyAge ? $0 : nil }
             // Each of the task's steps has a timeout.
-            let comparison = recent ?? (Task.detached { await self.compareSigningKeys(askMembers) }, now)
+            let comparison = recent ?? (Task.detached { await self.compareKeys(askMembers) }, now)
             cache.comparison = comparison
             return (cache.agreed, comparison.task)
         }
@@ -45,12 +51,12 @@ extension HubRuntime {
     }
 
     /// What this node answers to a member that asks for the key.
-    func knownSigningKey() async -> SigningKey? {
-        if let known = signingKey.withLock(\.known) { known } else { await storedSigningKey() }
+    func knownKey() async -> SigningKey? {
+        if let known = cache.withLock(\.known) { known } else { await storedKey() }
     }
 
-    private func compareSigningKeys(_ askMembers: () async -> [SigningKey]) async -> SigningKey {
-        let stored = await storedSigningKey()
+    private func compareKeys(_ askMembers: () async -> [SigningKey]) async -> SigningKey {
+        let stored = await storedKey()
         var key = adopt(stored ?? .fresh())
         if stored == nil || storage?.isShared == false {
             for other in await askMembers() { key = adopt(other) }
@@ -58,22 +64,22 @@ extension HubRuntime {
         if key != stored, let storage {
             let record = StoredRecord(key: storage.signingKey, version: key.version, value: key.secret)
             _ = await calls.deadlines.within(ObservationLimits.timeout) { try await storage.store.write([record]) }
-            key = adopt(await storedSigningKey() ?? key)
+            key = adopt(await storedKey() ?? key)
         }
-        signingKey.withLock { $0.agreed = key }
+        cache.withLock { $0.agreed = key }
         return key
     }
 
     /// Keeps the older of this key and the known one, and returns it.
     private func adopt(_ key: SigningKey) -> SigningKey {
-        signingKey.withLock { cache in
+        cache.withLock { cache in
             let older = cache.known.flatMap { key.version.lexicographicallyPrecedes($0.version) ? $0 : nil } ?? key
             cache.known = older
             return older
         }
     }
 
-    private func storedSigningKey() async -> SigningKey? {
+    private func storedKey() async -> SigningKey? {
         guard let storage else { return nil }
         let records = try? await calls.deadlines.within(ObservationLimits.timeout) {
             try await storage.store.read([storage.signingKey])
