@@ -8,7 +8,7 @@
 /// 1. A wake. Before anything is saved under a new epoch, a ``Fence`` shuts out lower epochs and reads the existing
 ///    states (`+Fencing`, `+Answering`). ``StateChoice`` picks the state that goes on (`+FenceDecision`).
 /// 2. A save. A ``SnapshotStream`` takes the instance's snapshots to the store and the replicas. A synchronous reply
-///    waits until they have its turn, and never leaves if a later instance exists (`+Sending`).
+///    waits until they have its turn, and never leaves if a later instance exists (`+Streams`, `+Sending`, `+Replies`).
 /// 3. An end. The last state is saved, moved or erased (`+Ending`, `+Moving`, `+Registry`).
 ///
 /// For a shared store without replicas, such as entities on PostgreSQL, also read `+StoreFences`, `+Rechecking` and

@@ -3,7 +3,7 @@
 /// The snapshots of one local instance on their way to the store and the replicas, and the replies that wait for them.
 ///
 /// The count of finished turns is the version of a state. The logic that drives a stream is in
-/// `DurabilityMachine+Sending.swift`.
+/// `DurabilityMachine+Streams.swift`, `+Sending` and `+Replies`.
 ///
 /// The lists after an arrow are the cases that can follow.
 struct SnapshotStream: Sendable {
@@ -205,6 +205,25 @@ struct SnapshotStream: Sendable {
         var copy = latest
         copy?.age += latestAt.duration(to: now)
         return copy
+    }
+
+    /// Returns whether a snapshot may become `latest`. It may have been taken before something else happened.
+    func accepts(_ snapshot: HandedState, isLast: Bool) -> Bool {
+        let version = snapshot.mailbox.version
+        guard snapshot.mailbox.epoch == epoch, !isEnded || isLast else { return false }
+        let isOlderThanLatest = latest?.epoch == epoch && version < turns
+        let hasRevertedTurns = unsavable?.reverts == true && version > turns
+        let overwritesTransaction = rows.first?.allows(snapshot) == false
+        return !isOlderThanLatest && !hasRevertedTurns && !overwritesTransaction
+    }
+
+    /// Returns whether a labelled snapshot is like `latest`, apart from what the replicas have confirmed since. Such a
+    /// snapshot need not be written.
+    func isLikeLatest(_ snapshot: HandedState) -> Bool {
+        guard let previous = latest?.state, previous.mailbox.epoch == epoch else { return false }
+        var previousLineage = previous.lineage
+        previousLineage?.confirmed = snapshot.lineage?.confirmed
+        return snapshot.lineage == previousLineage && snapshot.hasSameContent(as: previous)
     }
 
     /// Returns whether a state differs from `latest`. The same state may be encoded differently on another node, so an
