@@ -1056,7 +1056,7 @@ paths:
                   type: array
                   maxItems: 500
                   items: {$ref: "#/components/schemas/ImportRow"}
-                  description: Replaces `rows`. A node of 1.5, which misreads some values, ignores it and answers without `isExact`
+                  description: Replaces `rows`. The answer then has `isExact`
                 checkedRows:
                   type: array
                   maxItems: 500
