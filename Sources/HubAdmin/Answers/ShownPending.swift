@@ -2,7 +2,7 @@
 
 package import ProcessHub
 
-/// A process's pending work, as the admin API shows it: its timers, its sends and its activities.
+/// A process's pending work, as the admin API shows it: its timers, sends, activities and watches.
 package struct ShownPending: Codable, Hashable, Sendable {
     package struct Timer: Codable, Hashable, Sendable {
         package var name: String
@@ -39,6 +39,11 @@ package struct ShownPending: Codable, Hashable, Sendable {
         package var began: String?
     }
 
+    package struct Watch: Codable, Hashable, Sendable {
+        package var id: String
+        package var method: String
+    }
+
     /// Each list has only the first items, and its count is the total.
     package var timers: [Timer]
     package var timerCount: Int
@@ -46,6 +51,8 @@ package struct ShownPending: Codable, Hashable, Sendable {
     package var sendCount: Int
     package var activities: [Activity]?
     package var activityCount: Int?
+    package var watches: [Watch]?
+    package var watchCount: Int?
 }
 
 extension ShownPending.Send {
@@ -74,7 +81,9 @@ extension ShownPending {
         let activities = pending.activities.map(Activity.init)
         self.init(
             timers: pending.timers.map(Timer.init), timerCount: pending.timerCount, sends: pending.sends.map(Send.init),
-            sendCount: pending.sendCount, activities: activities, activityCount: pending.activityCount)
+            sendCount: pending.sendCount, activities: activities, activityCount: pending.activityCount,
+            watches: pending.watches.map { Watch(id: $0.id.rawValue, method: $0.method.rawValue) },
+            watchCount: pending.watchCount)
     }
 }
 

@@ -563,7 +563,7 @@ function activityLine(activity) {
     return { key, text, mayCancel: !isCancelled };
 }
 
-function pendingLines({ timers, timerCount, sends, sendCount, activities = [], activityCount }) {
+function pendingLines({ timers, timerCount, sends, sendCount, activities = [], activityCount, watches = [], watchCount }) {
     const failed = ({ failures, lastError }) => lastError ? `; ${failures > 0 ? `failed ${plural(failures, "time")}: ` : ""}${lastError}` : "";
     const period = (timer) => ruleOf(timer) ? `, ${ruleOf(timer)}` : "";
     return [
@@ -573,6 +573,8 @@ function pendingLines({ timers, timerCount, sends, sendCount, activities = [], a
         sendCount > sends.length && `and ${plural(sendCount - sends.length, "more send")}`,
         ...activities.map(activityLine),
         activityCount > activities.length && `and ${plural(activityCount - activities.length, "more activity", "more activities")}`,
+        ...watches.map((watch) => `Watch of ${watch.id}: ${watch.method}`),
+        watchCount > watches.length && `and ${plural(watchCount - watches.length, "more watch", "more watches")}`,
     ].filter(Boolean).map((line, place) => line.key ? line : { key: String(place), text: line });
 }
 

@@ -49,6 +49,16 @@ extension RequestID {
     package init(node: Incarnation) { self.init(caller: node, sequence: 0) }
 }
 
+extension Incarnation {
+    /// "rest" in ASCII.
+    fileprivate static var restore: Incarnation { Incarnation(rawValue: 0x7265_7374) }
+}
+
+extension Stamp {
+    /// Whether this is the ``DesiredChild/since`` of a start from a backup, which stands for the start that was saved.
+    var isOfRestore: Bool { incarnation == .restore }
+}
+
 extension StopScope {
     /// The scope of ``StopReason/takenBack(_:start:)``.
     package init(instancesFrom first: UInt64, states: UInt64) {
@@ -80,9 +90,12 @@ extension DesiredChild {
     /// `nil` for a child that should run.
     package var stopReason: StopReason? { isRunning ? nil : StopReason(operationID: operationID, scope: scope) }
 
-    /// A start from a backup. It is in the stores before it is in the registry.
+    /// A start from a backup. It is in the stores before it is in the registry. Its `since` is marked too, because a
+    /// change keeps only that.
     package init(restoring child: Child, placedOn nodes: [NodeName], stamp: Stamp) {
-        self.init(id: child.id, stamp: stamp, operationID: .restore, content: .running(child, placedOn: nodes))
+        let since = Stamp(time: stamp.time, incarnation: .restore)
+        let content = Content.running(child, placedOn: nodes)
+        self.init(id: child.id, stamp: stamp, since: since, operationID: .restore, content: content)
     }
 
     package var isRestored: Bool { isRunning && operationID == .restore }

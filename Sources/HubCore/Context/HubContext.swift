@@ -23,6 +23,8 @@ struct HubContext: Equatable, Sendable {
     var traps = TrapWatch()
     var failingKinds = FailingKinds()
     var restore = RestoreStatus()
+    /// A node whose shared store is away starts without the entries that it has.
+    var hasReadStore = false
 
     // What this node may do.
     var quorum: QuorumWatch
@@ -84,7 +86,7 @@ struct Intake: Equatable, Sendable {
         case .registry(let message): message.rows
         case .operation(.asked(let request)): request.work.count
         case .operation(.answered(_, _, let items)): items.count
-        case .sought(_, let children), .registered(_, let children), .follows(let children): children.count
+        case .sought(_, let children), .registered(_, let children, _), .follows(let children): children.count
         case .signals(let signals, _): signals.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .systemState,
             .selfFenced, .kinds,
@@ -123,6 +125,8 @@ enum Due: Equatable, Sendable {
     case passivations
     /// Repeat which processes this node follows, and expire those of others.
     case follows
+    /// Ask again about the ends of watched processes that could not be confirmed.
+    case watches
 }
 
 /// The progress of moving all children off this node.

@@ -49,6 +49,8 @@ package enum HubNote: Equatable, Sendable {
     case sizeChanged(Int)
     /// The answer to ``HubEvent/searchAsked(_:_:)``.
     case searched(UInt64, SearchResult)
+    /// A start that an instance on this node watches has ended.
+    indirect case watchEnded(OpenWatch, ProcessEnd.Reason)
     /// A stopped child's saved states must be erased. Used when readers get no update that implies this.
     indirect case erased(StoppedChild)
     /// Tells this node's event subscribers where a child runs, or that it stopped, if only its host may know of it.

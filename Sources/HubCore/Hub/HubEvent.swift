@@ -50,6 +50,7 @@ package enum HubEvent: Equatable, Sendable {
     indirect case lookedUp(SleeperLookup, Result<[ChildID: Sleeper], OperationFault>)
     /// This node has begun (`true`) or ceased to follow the events of a child that only its host may know of.
     case followed(ChildID, Bool)
+    case watches(WatchEvent)
 
     // MARK: From instances; each order is answered once
 

@@ -23,6 +23,7 @@ extension HubMachine {
 
     private mutating func informReadersAndOperations(of slot: Slot) {
         if unregistered.follows.hasFollowers { unregistered.follows.signal(slot, &hub) }
+        if !watches.isEmpty { watches.check(hub.registry.id(of: slot), &searches, &hub) }
         if !hub.traps.penalties.isEmpty { failStarts(ifPenalized: slot) }
         // Readers do not see a new child that is still withheld from peers, nor a speculative start, whose
         // specification is only the caller's guess.

@@ -21,6 +21,7 @@ extension HubMachine {
     ///
     /// - Parameter members: the last members that it knew.
     mutating func recall(_ records: DesiredRecords, _ members: [NodeName]) {
+        hub.hasReadStore = true
         // The records wait until the store is known to be the one that the members use.
         if withholdsRecalled { return recalled = records }
         hub.registry.recall(records, at: hub.now, into: &hub.step.actions)

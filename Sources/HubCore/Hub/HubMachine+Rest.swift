@@ -19,6 +19,7 @@ extension HubMachine {
         if saving.hasSteppedAside, !saving.isFailing { return "it is about to take processes again" }
         if !hub.hashRanges.isAtRest, !hub.isHalted { return "members are exchanging their shares" }
         if let child = hosting.duplicates.keys.min() { return "a state of \(child) waits to be merged" }
+        if watches.isConfirming { return "it is asking the members whether a watched process has ended" }
         if hosting.children.retried > 0, !hub.isHalted { return "a move is about to be retried" }
         for index in 0..<hosting.children.capacity {
             guard let child = hosting.children[UInt32(index)], let work = unfinishedWork(of: child) else { continue }

@@ -90,6 +90,9 @@ extension HubMachine {
         switch search.asker {
         case .caller(let number): hub.step.tell(.searched(number, search.result))
         case .stop(let number): requests.rollCallEnded(number, search.result, &hub)
+        case .newWatch(let number):
+            if let child = search.child { watches.searched(child, search.result, for: number, &hub) }
+        case .watchedEnd: if let child = search.child { watches.searched(child, search.result, &searches, &hub) }
         case .operation(let place):
             // If a member has the child, the requester's retry will find it. A retry may also have done so already.
             guard search.result != .registered, hub.decided.state(of: place) == nil else { return }

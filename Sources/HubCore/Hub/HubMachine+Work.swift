@@ -46,6 +46,10 @@ extension HubMachine {
             }
             if unregistered.hasWork, workOnUnregistered() { isIdle = false }
             while let number = requests.rollCalls.popLast() { searches.add(nil, for: .stop(number)) }
+            if watches.hasWork {
+                watches.work(&searches, &hub)
+                isIdle = false
+            }
             if searches.hasWork {
                 for search in searches.work(&hub) { tell(search) }
                 isIdle = false
@@ -96,7 +100,7 @@ extension HubMachine {
             || requests.runnable.count > 0
             || sweep.stepsLeft > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0
             || hosting.canMoveMore
-            || hosting.canAnswerQueuedOffer || searches.hasWork || hub.stops.hasQueued
+            || hosting.canAnswerQueuedOffer || searches.hasWork || watches.hasWork || hub.stops.hasQueued
             || (hub.budget <= 0 && hasFirstView && unregistered.hasWork)
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
         isContinued = hasMore || hub.budget < Limits.batchWork / 2
@@ -147,7 +151,8 @@ extension HubMachine {
         case .selfFenced(let isSelfFenced): heard(isSelfFenced: isSelfFenced, from: next.node)
         case .saving(let report): heard(report, from: next.node)
         case .sought(let number, let children): searches.answer(number, children, to: next.node, &hub)
-        case .registered(let number, let children): searches.heard(number, children, from: next.node, &hub)
+        case .registered(let number, let children, let since):
+            searches.heard(number, children, since: since, from: next.node, &hub)
         case .hashRange(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
         case .follows(let children): unregistered.follows.heard(children, from: next.node, &hub)
         case .signals(let signals, let stamp): unregistered.follows.heard(signals, stamp, from: next.node, &hub)
@@ -216,6 +221,7 @@ extension HubMachine {
             case .hashRange: hashRangeDue()
             case .passivations: passivationsDue()
             case .follows: followsDue()
+            case .watches: watches.retryPostponed()
             case .lacking(let repeats): hub.announceLacking(repeats)
             }
         }

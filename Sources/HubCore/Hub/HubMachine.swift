@@ -25,6 +25,7 @@ package struct HubMachine: Machine, Equatable {
     var refusals = Refusals()
     var passedStarts = PassedStarts()
     var searches = Searches()
+    var watches = Watches()
     var unregistered = UnregisteredChildren()
     var saving: SavingWatch
     var fitness: FitnessWatch?
@@ -164,6 +165,7 @@ package struct HubMachine: Machine, Equatable {
             // Statuses are posted from several threads, and a stale one could hold operations back for ever.
             if status.isLater(than: hub.restore) { hub.restore = status }
             requests.resumePreparations()
+        case .watches(let event): watches.take(event, &searches, &hub)
         case .instancesStarted(let instances, let recovered):
             for instance in instances { hosting.started(instance, recovered: recovered[instance], &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }

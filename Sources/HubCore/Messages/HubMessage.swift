@@ -24,8 +24,9 @@ package enum HubMessage: Equatable, Sendable {
     indirect case votes(VoteMessage)
     /// Asks which of these children should be running. The number identifies the request.
     case sought(UInt64, [ChildID])
-    /// The answer to `sought`: those of the children that should be running.
-    case registered(UInt64, [ChildID])
+    /// The answer to `sought`: those of the children that should be running, and the ``DesiredChild/since`` of each.
+    /// Releases up to 1.6 leave those out.
+    case registered(UInt64, [ChildID], since: [Stamp] = [])
     indirect case hashRange(HashRangeNews)
     /// The sender has readers of these children's events, and wants to hear when they wake, sleep or stop.
     case follows([ChildID])

@@ -15,6 +15,10 @@ struct Searches: Equatable, Sendable {
         case operation(ItemPlace)
         /// The roll call of this node's stop with that number.
         case stop(UInt64)
+        /// A ``WatchEvent/targetsAsked(_:_:)``, and an end that ``Watches`` suspects. Both need a majority even for a
+        /// child that this node knows, because it may know an earlier start.
+        case newWatch(UInt64)
+        case watchedEnd
     }
 
     struct Search: Equatable, Sendable {
@@ -29,8 +33,8 @@ struct Searches: Equatable, Sendable {
         var searches: [Search]
         let end: Instant
         var answered: Set<NodeName> = []
-        /// The children that some member says exist.
-        var registered: Set<ChildID> = []
+        /// The children that some member says exist, each with the latest start that was named.
+        var registered: [ChildID: Stamp] = [:]
         /// How long after the end its roll calls still wait, so that the votes of crashed nodes can expire.
         var overtime = Duration.zero
 
@@ -67,13 +71,17 @@ struct Searches: Equatable, Sendable {
         guard hub.registry.isReady else { return }
         var registered: [ChildID] = []
         for child in children where hub.register(child) || hub.runsAheadOfItsStart(child) { registered.append(child) }
-        hub.step.send(.registered(number, registered), to: peer)
+        let since = registered.map { hub.registry.slot(of: $0).map(hub.registry.since) ?? .zero }
+        hub.step.send(.registered(number, registered, since: since), to: peer)
     }
 
     /// Handles a peer's answer, which lists the children that it knows of.
-    mutating func heard(_ number: UInt64, _ children: [ChildID], from peer: NodeName, _ hub: inout HubContext) {
+    mutating func heard(
+        _ number: UInt64, _ children: [ChildID], since: [Stamp], from peer: NodeName, _ hub: inout HubContext
+    ) {
         guard rounds[number]?.answered.insert(peer).inserted == true else { return }
-        rounds[number]?.registered.formUnion(children.prefix(Limits.operationChunk))
+        let starts = zip(children.prefix(Limits.operationChunk), since + repeatElement(.zero, count: children.count))
+        rounds[number]?.registered.merge(starts, uniquingKeysWith: max)
         judge(number, isLate: false, &hub)
     }
 
@@ -116,9 +124,14 @@ struct Searches: Equatable, Sendable {
             }
             let isRunning = hub.register(child)
             let found = hub.registry.find(child)
-            if isRunning, let slot = found.slot, hub.registry.isRegistered(slot), !hub.registry.isWithheld(slot) {
+            let isCurrent = isCurrent(found.slot, for: search, after: round, doubt, &hub)
+            if isCurrent, isRunning, let slot = found.slot, hub.registry.isRegistered(slot),
+                !hub.registry.isWithheld(slot)
+            {
                 search.result = .registered
-            } else if doubt == nil, !isRunning, !round.registered.contains(child), !hub.runsAheadOfItsStart(child) {
+            } else if isCurrent, doubt == nil, !isRunning, round.registered[child] == nil,
+                !hub.runsAheadOfItsStart(child)
+            {
                 search.result = .absent
             } else if doubt == .noQuorum || doubt == .silent || round.end <= hub.now {
                 search.result = .unsure(doubt ?? .unreported)
@@ -129,6 +142,25 @@ struct Searches: Equatable, Sendable {
             ended.append(search)
         }
         rounds[number] = round.searches.isEmpty ? nil : round
+    }
+
+    /// Whether this node's row of a child is as recent as the asker needs. Only watches need more than its existence.
+    private func isCurrent(
+        _ slot: Slot?, for search: Search, after round: Round, _ doubt: ViewDoubt?, _ hub: inout HubContext
+    ) -> Bool {
+        switch search.asker {
+        case .caller, .operation: return true
+        case .newWatch, .watchedEnd: if doubt != nil { return false }
+        }
+        guard let slot, hub.registry.desired(of: slot) != nil else {
+            // After a restart of the whole cluster, the entry may be in a store that has not been read yet.
+            return hub.formerMembers.areBack(at: hub.now) && (hub.hasReadStore || !hub.settings.registry.isRecorded)
+        }
+        // Only its host knows whether a child that gave up has been restarted since.
+        if search.asker == .watchedEnd, let host = hub.gaveUp(slot)?.node, host != hub.node {
+            guard round.answered.contains(host) else { return false }
+        }
+        return hub.registry.since(of: slot) >= search.child.flatMap { round.registered[$0] } ?? .zero
     }
 
     /// Ends a round's roll calls once a majority has answered, none can, or the time is up.

@@ -68,10 +68,10 @@ extension SystemState {
     /// Whether an entity with this system state is removed as soon as it wakes, unless its expiry has changed.
     package func hasExpired(at wall: WallTime) -> Bool { timers[SavedTimer.expiryName].map { $0.due <= wall } == true }
 
-    /// Whether a call has set a timer, made a send or published an event. Cached answers to repeated calls do not
-    /// count.
+    /// Whether a call has set a timer, made a send or a watch, or published an event. Cached answers to repeated calls
+    /// do not count.
     package var hasTimersSendsOrEvents: Bool {
-        !sends.isEmpty || !endedSends.isEmpty || events.end != .start
+        !sends.isEmpty || !endedSends.isEmpty || events.end != .start || !watches.isEmpty
             || timers.values.contains { $0.setter != .initializer && $0.name != SavedTimer.expiryName }
     }
 }

@@ -10,7 +10,7 @@ internal import DequeModule
 extension Scheduler {
     /// Returns whether work is in flight, or will begin even if the process's clock stands still.
     package func hasUnsettledWork(at wall: WallTime) -> Bool {
-        if isWorking || !activities.unseen.isEmpty { return true }
+        if isWorking || !activities.unseen.isEmpty || watching.isWorking { return true }
         if !isOrphan {
             let timer = state.timerOrder.last.flatMap { state.timers[$0] }
             if isChanged || wantsCommit { return true }

@@ -66,6 +66,8 @@ package struct Scheduler: Sendable {
         /// ``Once/forget(_:)``, and report with ``Scheduler/noteForgetSent(_:_:at:)``.
         package var ended: [EndedSend] = []
         package var activities = Activities()
+        /// What to tell the hub, whose reports go to ``Scheduler/heard(_:_:)``.
+        package var watches: [WatchChange] = []
         /// Whether to run an empty turn, so that a snapshot follows. Report with ``Scheduler/touched(isRun:at:)``.
         package var touches = false
         /// The stop that ``Scheduler/postponeStopIfNeeded(drainer:at:)`` has put off is due.
@@ -113,7 +115,7 @@ package struct Scheduler: Sendable {
     /// The timers that the initializer has cancelled. A predecessor's state may still contain them.
     private var cancelled: Set<String> = []
     /// Identifies this instance in the ids of its sends and events.
-    let producer: Stamp
+    package let producer: Stamp
 
     /// The system state has changed since the last turn ended.
     var isChanged = false
@@ -147,6 +149,7 @@ package struct Scheduler: Sendable {
     private var loop: (timer: String, count: Int)?
     var relay = OutboxRelay()
     var activities = ActivityTable()
+    var watching = WatchProgress()
     /// The number of remembered incoming sends at which the old ones are next dropped.
     var receiptsToSweep = 0
 
@@ -177,6 +180,7 @@ extension Scheduler {
         self.initialTimers = initialTimers
         relay = OutboxRelay(after: relay)
         differences = DifferenceRun()
+        watching.areInherited = true
         for name in Array(awaitingTurn.keys) + firing.keys { disown(timer: name) }
         isChanged = false
         wantsCommit = false
@@ -186,6 +190,7 @@ extension Scheduler {
     /// Applies what the predecessor has changed since the state that was adopted.
     package mutating func follow(_ changes: [SystemStateChange], initialTimers: [String]) {
         for change in changes { state.apply(change) }
+        watching.areInherited = true
         self.initialTimers = initialTimers
     }
 
@@ -272,14 +277,15 @@ extension Scheduler {
 
     /// When the process must be awake again; 0 for at once.
     package var due: WallTime? {
-        if state.isStopAsked { return 0 }
+        if state.isStopAsked || !state.watches.isEmpty { return 0 }
         return [nextTimer, dueOfSends].compactMap(\.self).min()
     }
 
-    /// Stands for the pending sends and activities and the next timer, whatever has become of their attempts. `nil`
-    /// without an activity: only that keeps a process due for long without a save.
+    /// Stands for the pending sends, activities and watches and the next timer, whatever has become of their attempts.
+    /// `nil` without an activity or a watch: only those keep a process due for long without a save.
     package var workDigest: UInt64? {
-        state.activityCount == 0 ? nil : state.sendDigest &+ UInt64(truncatingIfNeeded: nextTimer ?? 0)
+        if state.activityCount == 0, state.watches.isEmpty { return nil }
+        return (state.sendDigest ^ state.watches.digest) &+ UInt64(truncatingIfNeeded: nextTimer ?? 0)
     }
 
     /// Returns whether the process has no work that keeps it awake.
@@ -288,7 +294,7 @@ extension Scheduler {
     package func maySleep(isStored: Bool, at wall: WallTime) -> Bool {
         // Sends other than activities keep it awake, because the stop of a sleeping process would drop them unnoticed.
         guard !isWorking, !isChanged, state.sendCount == state.activityCount else { return false }
-        guard isStored else { return state.timers.isEmpty && state.sends.isEmpty }
+        guard isStored else { return state.timers.isEmpty && state.sends.isEmpty && state.watches.isEmpty }
         return due.map { $0 > wall.later(by: Limits.shortestSleep) } ?? true
     }
 }
@@ -345,6 +351,7 @@ extension Scheduler {
         pollStop(&step, at: now, isInTurn: isInTurn)
         // This comes first, because it may end an activity with a call-back or leave it to the outbox relay.
         if !step.stops, !leavesSendsToDrainer { pollActivities(&step, at: now, wall: wall, isMember: isMember) }
+        pollWatches(&step, at: wall)
         if pausedUntil <= now, !state.isStopAsked, !isOrphan { nextTimers(&step, at: wall) }
         if !step.stops, !leavesSendsToDrainer { pollSends(&step, at: now, wall: wall) }
         if pausedUntil > now {
@@ -433,8 +440,9 @@ extension Scheduler {
     /// - Parameters:
     ///   - began: when its method was called.
     ///   - next: the following tick of a timer with a calendar; `nil` if it has none.
-    ///   - changed: this process, if the method has failed and what it changed stays. The method is then not called
-    ///     again: a repeating timer goes on to its next tick, and any other becomes a dead letter.
+    ///   - changed: this process, if the method has failed and what it changed stays, or if the timer
+    ///     ``SavedTimer/isOnLastAttempt``. The method is then not called again: a repeating timer goes on to its next
+    ///     tick, and any other becomes a dead letter.
     /// - Returns: the timer, if it has failed. It is tried again unless its method has replaced or cancelled it.
     @discardableResult
     package mutating func fired(

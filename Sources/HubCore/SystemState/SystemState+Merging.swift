@@ -24,8 +24,8 @@ extension SystemState {
         }
     }
 
-    /// Adds the other history's timers, sends, keys and receipts. Its events are not taken: their readers learn that
-    /// their history is gone.
+    /// Adds the other history's timers, watches, sends, keys and receipts. Its events are not taken: their readers
+    /// learn that their history is gone.
     ///
     /// - Parameter fork: `nil` if the two have no common past.
     /// - Returns: the work that this history may have done already, for ``giveUp(doubtful:)``.
@@ -39,6 +39,8 @@ extension SystemState {
                 apply(.timer(timer))
             }
         }
+        // A watch that only one history has may be new there. Keeping it may repeat a report, but loses none.
+        for watch in other.watches.all where watches[watch.start] == nil { apply(.timer(watch.timer)) }
         for key in other.keyOrder where keys[key] == nil { other.keys[key].map { apply(.key(key, $0)) } }
         apply(.digests(other.digests.all, dropped: 0, horizon: other.digests.horizon))
         doubtful += mergeSends(of: other, after: fork)

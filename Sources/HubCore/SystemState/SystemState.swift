@@ -3,7 +3,7 @@
 internal import DequeModule
 
 // The *system state* of a process is what the library saves together with the process's own state: its timers,
-// idempotency keys, outbox and recent events. This file has its parts, `SystemState` itself, and the changes that can
+// watches, idempotency keys, outbox and recent events. This file has its parts, `SystemState` itself, and the changes that can
 // be applied to it. `Scheduler` decides on those changes.
 
 extension WallTime {
@@ -153,13 +153,24 @@ package struct Receiver: Hashable, Comparable, Sendable {
     }
 }
 
-/// The call that tells a sender how a send has ended. The answer is inserted into its arguments once it is known.
+/// The call that tells a sender how a send has ended, or a watcher how a process has. The answer is inserted into its
+/// arguments once it is known.
 package struct CallBack: Hashable, Sendable {
-    /// How the send has ended. It is encoded as a CBOR array of the case's number and its content.
     enum Answer {
         case value([UInt8])
         case thrown([UInt8])
         case givenUp(Outcome)
+        case ended(ProcessEnd.Reason)
+
+        /// In CBOR. A send's answer is an array of the case's number and its content, and a reason is a short text.
+        var bytes: [UInt8] {
+            switch self {
+            case .value(let bytes): [0x82, 0] + bytes
+            case .thrown(let bytes): [0x82, 1] + bytes
+            case .givenUp(let outcome): [0x82, 2, outcome.rawValue]
+            case .ended(let reason): [0x60 + UInt8(reason.rawValue.utf8.count)] + reason.rawValue.utf8
+            }
+        }
     }
 
     package let call: SavedCall
@@ -184,14 +195,8 @@ package struct CallBack: Hashable, Sendable {
     package var sample: SavedCall { call(with: .givenUp(.unknown)) }
 
     func call(with answer: Answer) -> SavedCall {
-        let bytes: [UInt8] =
-            switch answer {
-            case .value(let bytes): [0x82, 0] + bytes
-            case .thrown(let bytes): [0x82, 1] + bytes
-            case .givenUp(let outcome): [0x82, 2, outcome.rawValue]
-            }
         var whole = call
-        whole.arguments.insert(contentsOf: bytes, at: offset)
+        whole.arguments.insert(contentsOf: answer.bytes, at: offset)
         return whole
     }
 }
@@ -288,6 +293,7 @@ package enum SystemStateChange: Equatable, Sendable {
     case change(version: UInt64, [UInt8])
     /// What turns the process's encoded state into the next one, which has this hash. It is new in format 8.
     case difference(hash: UInt64, [UInt8])
+    /// These two also add and remove a watch, which is stored as a timer.
     case timer(SavedTimer)
     case timerRemoved(String)
     case key(String, SavedAnswer)
@@ -322,6 +328,7 @@ package struct SystemState: Equatable, Sendable {
     /// The timers' names, the next one last.
     private(set) var timerOrder: [String] = []
     private(set) var timerBytes = 0
+    package private(set) var watches = WatchTable()
 
     package private(set) var keys: [String: SavedAnswer] = [:]
     /// Oldest first.
@@ -361,19 +368,22 @@ package struct SystemState: Equatable, Sendable {
     /// Whether it holds nothing.
     package var isEmpty: Bool {
         timers.isEmpty && keys.isEmpty && sends.isEmpty && endedSends.isEmpty && received.isEmpty
-            && events.end == .start && !isStopAsked && digests.isEmpty
+            && events.end == .start && !isStopAsked && digests.isEmpty && watches.isEmpty
     }
 
     package mutating func apply(_ change: SystemStateChange) {
         switch change {
         case .state, .change, .difference: break
         case .timer(let timer):
+            if let watch = SavedWatch(timer) { return watches.insert(watch) }
             removeTimer(timer.name)
             timerOrder.insert(timer.name, at: orderIndex(of: timer))
             timers[timer.name] = timer
             timerBytes += timer.call.arguments.count
             if timer.failures.count > 0 { failingTimers.insert(timer.name) }
-        case .timerRemoved(let name): removeTimer(name)
+        case .timerRemoved(let name):
+            if !watches.isEmpty, let start = WatchedStart(name: name, SavedWatch.storedPrefix) { watches.remove(start) }
+            removeTimer(name)
         case .key(let key, let answer):
             let old = keys.updateValue(answer, forKey: key)
             if old != nil { keyOrder.removeFirst(key) }
@@ -479,7 +489,7 @@ package struct SystemState: Equatable, Sendable {
 
     /// The changes that make this state from an empty one.
     package var asChanges: [SystemStateChange] {
-        var all = timerOrder.compactMap { timers[$0].map(SystemStateChange.timer) }
+        var all = (watches.timers + timerOrder.compactMap { timers[$0] }).map(SystemStateChange.timer)
         all += keyChanges
         all += allSends.map(SystemStateChange.send)
         all += endedSends.sorted { $0.key < $1.key }.map { .sendEnded($0.value) }

@@ -94,12 +94,13 @@ package struct EventSlice: Equatable, Sendable {
 
 /// What operators see of a process's system state.
 package struct PendingWork: Equatable, Sendable {
-    /// The first timers, sends and activities.
+    /// The first timers, sends and activities, and the first watches in their stored form.
     package var changes: [SystemStateChange] = []
     package var timers = 0
     /// The number of sends. It includes the activities, because an earlier release knows them only as sends.
     package var sends = 0
     package var activities = 0
+    package var watches = 0
     package var keys = 0
     /// Sends that have ended, and that their sender or receiver still remembers.
     package var receipts = 0
@@ -115,6 +116,11 @@ package struct PendingWork: Equatable, Sendable {
             timer.call.arguments = []
             timer.call.checkpoint = []
             changes.append(.timer(timer))
+        }
+        watches = state.watches.count
+        for watch in state.watches.all.prefix(Limits.shownWork) {
+            let bare = CallBack(SavedCall(watch.then.call.method, []), answerAt: 0)
+            changes.append(.timer(SavedWatch(watch.start, then: bare).timer))
         }
         activities = state.activityCount
         let all = state.allSends

@@ -68,6 +68,14 @@ extension Limits {
     /// a member was last seen the final search begins.
     package static let timerEntrySearch = (pause: Duration.seconds(7 * 86_400), finalAfter: Duration.seconds(60))
 
+    // MARK: Watches
+
+    /// The watches of one process, and the size of their ids and arguments.
+    package static let watches = 100_000
+    package static let watchBytes = 16 << 20
+    /// The pause before the members are asked again whether a watched process has ended.
+    package static let watchRetry: Duration = .milliseconds(500)
+
     // MARK: Idempotency keys
 
     /// The most keys that a kind may keep, and the most digests of keys without a time of birth.

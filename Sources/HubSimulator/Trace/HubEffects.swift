@@ -83,6 +83,7 @@ extension HubNote: Described {
         case .quorumChanged(let hasQuorum, let members, let size):
             (.quorumChanged, "\(hasQuorum ? "quorum" : "no quorum"), \(members) of \(size)")
         case .stateDropped(let child, _, _): (nil, "the kept state of \(child) is dropped")
+        case .watchEnded(let watch, let reason): (nil, "watched \(watch.start.child): \(reason.rawValue)")
         case .erased(let stop): (nil, "erase \(stop.child) up to \(stop.stamp)")
         case .signalled(let child, let signal): (nil, "the readers of \(child) hear \(reflecting: signal)")
         // No simulated hub has a configuration that changes.

@@ -56,6 +56,7 @@ extension HubEvent: Described {
         case .instancesMade(let instances): (.instancesMade, "made: \(instances)")
         case .followed(let child, let isFollowed):
             (.searchAsked, "\(isFollowed ? "follows" : "no longer follows") \(child)")
+        case .watches(let event): (.searchAsked, "watches: \(shown: event)")
         case .speculationConfirmed(let instance): (.instanceWaits, "speculated right: \(instance)")
         case .instanceWaits(let instance): (.instanceWaits, "waits for the hub: \(instance)")
         case .instanceDefersMoves(let instance, let limit):

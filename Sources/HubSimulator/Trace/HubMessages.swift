@@ -37,7 +37,7 @@ extension HubMessage: Described {
         // No strategy of a simulated hub looks at load.
         case .load(let load): (nil, .shown("load \(load)"))
         case .sought(_, let children): (.sought, .shown("sought \(children.map(\.rawValue))"))
-        case .registered(_, let children): (.listed, .shown("listed \(children.map(\.rawValue))"))
+        case .registered(_, let children, _): (.listed, .shown("listed \(children.map(\.rawValue))"))
         case .hashRange(let news):
             (
                 nil,

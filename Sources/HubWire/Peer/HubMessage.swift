@@ -74,11 +74,13 @@ extension HubMessage {
                 writer.u8(Tag.selfFenced.rawValue)
                 writer.u8(isSelfFenced ? 1 : 0)
             // `sought` asks which of the children should be running, and `registered` answers in the same layout.
-            case .sought(let number, let children), .registered(let number, let children):
+            case .sought(let number, let children), .registered(let number, let children, _):
                 if case .sought = self { writer.u8(Tag.sought.rawValue) } else { writer.u8(Tag.registered.rawValue) }
                 writer.u64(number)
                 try writer.rowCount(children.count)
                 try writer.names(children)
+                guard case .registered(_, _, let since) = self, !since.isEmpty else { return }
+                try writer.extensionField(1) { for stamp in since { $0.stamp(stamp) } }
             case .hashRange(let news):
                 writer.u8(Tag.hashRange.rawValue)
                 try news.encode(into: &writer)
@@ -162,7 +164,11 @@ extension HubMessage {
         case .systemState: return try SystemStateMessage(from: &fields).map(HubMessage.systemState)
         case .selfFenced: return .selfFenced(try fields.u8() != 0)
         case .sought: return .sought(try fields.u64(), try fields.names(try fields.rowCount()))
-        case .registered: return .registered(try fields.u64(), try fields.names(try fields.rowCount()))
+        case .registered:
+            let (number, children) = (try fields.u64(), try fields.names(try fields.rowCount()) as [ChildID])
+            var since: [Stamp] = []
+            if var field = try fields.extensionField(1) { for _ in children { since.append(try field.stamp()) } }
+            return .registered(number, children, since: since)
         case .hashRange: return .hashRange(try HashRangeNews(from: &fields))
         case .follows: return .follows(try fields.names(try fields.rowCount()))
         case .saving: return SavingReport(rawValue: try fields.u8()).map(HubMessage.saving)

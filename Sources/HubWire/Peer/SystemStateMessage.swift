@@ -64,6 +64,7 @@ extension SystemStateMessage {
                 try writer.rowCount(work.changes.count)
                 for change in work.changes { try writer.change(change) }
                 if work.activities > 0 { try writer.extensionField(1) { $0.varint(UInt64(work.activities)) } }
+                if work.watches > 0 { try writer.extensionField(2) { $0.varint(UInt64(work.watches)) } }
             case .cancelAttempt(let stamp):
                 try writer.head(.cancelAttempt, 0)
                 writer.stamp(stamp)
@@ -151,6 +152,7 @@ extension SystemStateMessage {
             work.receipts = try fields.number()
             for _ in 0..<(try fields.rowCount()) { work.changes.append(try fields.change()) }
             if var field = try fields.extensionField(1) { work.activities = try field.number() }
+            if var field = try fields.extensionField(2) { work.watches = try field.number() }
             self = .pending(request: number, work)
         }
         try fields.skipExtensionFields()

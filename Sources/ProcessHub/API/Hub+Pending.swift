@@ -17,16 +17,23 @@ public struct PendingActions: Hashable, Sendable {
     public let activities: [PendingActivity]
     /// The number of all such activities.
     public let activityCount: Int
+    /// The first 100 watches, by the ids of their processes.
+    public let watches: [PendingWatch]
+    /// The number of all its watches.
+    public let watchCount: Int
     /// The number of idempotency keys that it remembers.
     public let keyCount: Int
     /// The number of senders and receivers that it remembers in order to deduplicate recent sends.
     public let receiptCount: Int
 
     /// Whether the process has none of these.
-    public var isEmpty: Bool { timerCount + sendCount + activityCount + keyCount + receiptCount == 0 }
+    public var isEmpty: Bool { timerCount + sendCount + activityCount + watchCount + keyCount + receiptCount == 0 }
 
     fileprivate init(_ work: PendingWork) {
-        timers = work.changes.compactMap { if case .timer(let timer) = $0 { ScheduledTimer(timer) } else { nil } }
+        let stored = work.changes.compactMap { if case .timer(let timer) = $0 { timer } else { nil } }
+        timers = stored.filter { SavedWatch($0) == nil }.map(ScheduledTimer.init)
+        watches = stored.compactMap(SavedWatch.init).map(PendingWatch.init)
+        watchCount = max(work.watches, watches.count)
         let owed = work.changes.compactMap { if case .send(let send) = $0 { send } else { nil } }
         sends = owed.filter { !$0.isActivity }.map(PendingSend.init)
         activities = owed.filter(\.isActivity).map(PendingActivity.init)
@@ -41,8 +48,8 @@ public struct PendingActions: Hashable, Sendable {
 extension Hub {
     package var activityLoads: [ActivityLoad] { runtime.handler.systemStates.activities.loads }
 
-    /// The timers, sends and activities of a process, wherever it runs. This neither wakes a sleeping process nor waits
-    /// for a busy one.
+    /// The timers, sends, activities and watches of a process, wherever it runs. This neither wakes a sleeping process
+    /// nor waits for a busy one.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess``, or ``HubError/Code/deadlineExceeded`` if it has no
     ///   instance or its host does not answer.

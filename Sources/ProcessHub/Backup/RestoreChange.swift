@@ -13,13 +13,16 @@ package struct RestoreChange: Codable, Sendable {
 
     /// How many timers, undelivered calls (`sends`) and idempotency keys the process has now that the backup lacks.
     package struct Losses: Codable, Sendable {
+        /// Includes watches.
         package let timers: Int
         /// Includes activities.
         package let sends: Int
         package let keys: Int
 
         init(of old: SystemState, in new: SystemState) {
-            timers = old.timers.values.count { !$0.isOfLibrary && new.timers[$0.name] == nil }
+            timers =
+                old.timers.values.count { !$0.isOfLibrary && new.timers[$0.name] == nil }
+                + old.watches.all.count { new.watches[$0.start.child].isEmpty }
             sends = Set(old.allSends.map(\.id)).subtracting(new.allSends.map(\.id)).count
             keys = old.keys.keys.count { new.keys[$0] == nil }
         }

@@ -22,7 +22,8 @@ extension Hub {
         reader.noteRest = { id, systemState, unknown in
             let activities = systemState.allSends.count(where: \.isActivity)
             let work = BulkDetails(
-                timers: systemState.allTimers.count { !$0.isOfLibrary && $0.setter != .initializer },
+                timers: systemState.allTimers.count { !$0.isOfLibrary && $0.setter != .initializer }
+                    + systemState.watches.count,
                 sends: systemState.allSends.count { !$0.receiver.kind.isSystem } - activities, activities: activities)
             rest.byEntity.withLock { $0[id] = (work, unknown) }
         }

@@ -11,9 +11,6 @@ internal import Synchronization
 // state, and earlier versions of the library preserve it. While users are present, all nodes know the entity and the
 // store lists it as due, so that it is restarted after any crash.
 extension SavedTimer {
-    /// In the year 2255.
-    private static let never: WallTime = 9_000_000_000_000_000_000
-
     init(_ list: PresenceList, with codec: Codec) throws {
         let call = SavedCall(MethodName(PresenceReport.name), try codec.encode([list]))
         self.init(PresenceReport.name, call, at: Self.never)

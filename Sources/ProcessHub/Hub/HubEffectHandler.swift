@@ -263,6 +263,7 @@ extension HubEffectHandler {
         case .stateDropped(let child, let kind, let state):
             instances.deliverSends(in: state, of: child, kind, for: owner)
         case .signalled(let child, let signal): systemStates.signalled(child, signal)
+        case .watchEnded(let watch, let reason): systemStates.heard(watch, reason)
         case .searched(let number, let result): searches.answer(number, result)
         case .unregisteredExpected:
             hasUnregistered.store(true, ordering: .relaxed)

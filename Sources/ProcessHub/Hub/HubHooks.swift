@@ -60,7 +60,7 @@ final class HubHooks: Sendable {
             dispatcher.tell(.moveDeferred, DeferredMove(child: child, target: target, limit: time))
         case .loadSeen(let node, let load, let before):
             dispatcher.tell(.scoreboardUpdated, ScoreboardUpdate(node: node, load: load, before: before))
-        case .informed, .refusedStamp, .searched, .sizeChanged, .moveFailed, .traps, .erased, .signalled,
+        case .informed, .refusedStamp, .searched, .sizeChanged, .moveFailed, .traps, .erased, .signalled, .watchEnded,
             .unregisteredExpected, .hashRangesUnanswered, .wakeRefused, .saving, .fitness, .votes, .failingKind,
             .stateDropped:
             break

@@ -58,7 +58,7 @@ extension SendAnswer: Codable {
 
 /// Stands for the answer while the call of an answer method is recorded. Its random token marks the answer's position
 /// in the encoded arguments.
-private struct Placeholder: Error {
+struct Placeholder: Error {
     let token = String(UInt128.random(in: 0 ... .max), radix: 36)
 }
 
@@ -93,10 +93,15 @@ extension HubProcess {
     /// Records the call that the closure `then` makes, with a gap in its arguments where the answer will be inserted.
     func callBack<T: Sendable, U>(_ then: @Sendable (Self, SendAnswer<T>) async throws -> U) async throws -> CallBack {
         let placeholder = Placeholder()
-        var kept = try await capture({ try await then($0, .thrown(placeholder)) }, to: self).call
-        let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(placeholder.token))
+        return try await callBack(around: placeholder.token) { try await then($0, .thrown(placeholder)) }
+    }
+
+    /// Records a call to this process, with a gap where its arguments have the token.
+    func callBack<U>(around token: String, _ call: @Sendable (Self) async throws -> U) async throws -> CallBack {
+        var kept = try await capture(call, to: self).call
+        let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(token))
         guard places.count == 1 else {
-            let why = "the closure `then` runs before the answer exists: it must pass it on, once and unchanged"
+            let why = "the closure `then` runs before the answer or end exists: it must pass it on, once and unchanged"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         kept.arguments.removeSubrange(places[0])

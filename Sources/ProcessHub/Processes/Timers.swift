@@ -132,13 +132,19 @@ extension HubProcess {
         _ call: @Sendable (Other) async throws -> T, to process: Other,
         _ body: @escaping @Sendable (SavedCall, ProcessKind, inout Scheduler) throws(HubError) -> Void
     ) async throws {
+        let systemState = blockSnapshotsForCall()
+        defer { systemState.release(1) }
+        let (kept, kind) = try await capture(call, to: process)
+        try changeScheduler { scheduler throws(HubError) in try body(kept, kind, &scheduler) }
+    }
+
+    /// Holds back snapshots while a call is added to the system state. Release the result afterwards.
+    func blockSnapshotsForCall() -> SystemStateCell {
         let systemState = ownSystemState
         systemState.state.withLock {
             $0.blocks = $0.blocks + 1; $0.keptCalls = $0.keptCalls + 1
         }
-        defer { systemState.release(1) }
-        let (kept, kind) = try await capture(call, to: process)
-        try changeScheduler { scheduler throws(HubError) in try body(kept, kind, &scheduler) }
+        return systemState
     }
 
     /// Runs the closure, and returns its first call to `process` instead of making that call.

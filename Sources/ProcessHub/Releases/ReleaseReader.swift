@@ -134,8 +134,8 @@ extension ReleaseReader {
 // MARK: - Timers and sends
 
 extension ReleaseReader {
-    /// Checks that the methods of the process's timers, and the call-backs of its sends, still take the saved
-    /// arguments.
+    /// Checks that the methods of the process's timers and watches, and the call-backs of its sends, still take the
+    /// saved arguments.
     ///
     /// - Parameter initial: the timers that earlier initializers have set.
     private mutating func checkTimers(
@@ -153,6 +153,7 @@ extension ReleaseReader {
             reasons = timers.map { scheduler.state.timers[$0.name].flatMap { refusal(of: $0.call, plan) } }
         }
         reasons += systemState.allSends.compactMap(\.then).map { refusal(of: $0.sample, plan) }
+        reasons += systemState.watches.all.map { refusal(of: $0.timer.call, plan) }
         for reason in reasons { report.add(.timer, of: child.kind, in: child.id, refused: reason) }
     }
 

@@ -152,6 +152,7 @@ final class HubRuntime: NodeComponent, HubPart, HubOperations {
                     if self?.mayRunUnregistered(child) == true { self?.search(child) { _ in } }
                 },
                 follow: { [driver] in driver.postSoon(.followed($0, $1)) },
+                watch: { [driver] in driver.postSoon(.watches(.changed($0))) },
                 replica: { child in handler.durability.driver.inspect { $0.replica(of: child)?.copy.state } },
                 handsOver: { [driver] child, target in driver.inspect { $0.handsOver(child, to: target) } },
                 members: { [weak self] in self?.members.map(\.name) ?? [] },

@@ -24,6 +24,7 @@ final class SystemStateDriver: Sendable {
         let register: @Sendable (ChildID) -> Void
         /// See ``HubEvent/followed(_:_:)``.
         let follow: @Sendable (ChildID, Bool) -> Void
+        let watch: @Sendable ([WatchChange]) -> Void
         /// The copy that this node has of a child that runs elsewhere.
         let replica: @Sendable (ChildID) -> HandedState?
         /// Whether this node is moving the child to that node.
@@ -51,6 +52,8 @@ final class SystemStateDriver: Sendable {
         var stopped: [ChildID: SystemStateCell] = [:]
         /// The system states of ended instances whose sends go on.
         var orphans: [ObjectIdentifier: SystemStateCell] = [:]
+        /// The system states that have opened watches, by their producers.
+        var watchers: [Stamp: SystemStateCell] = [:]
         var lastSubscription = UInt64.random(in: 0..<1 << 40)
         var subscriptions = EventSubscriptions()
         /// Opens when an orphan has made progress.
@@ -201,6 +204,7 @@ extension SystemStateDriver: SystemStateDelegate {
     func perform(_ work: SystemStateCell.Work, for systemState: SystemStateCell) {
         let step = work.step
         if work.instance == nil { state.withLock { $0.progress.take() }?.open() }
+        if !step.watches.isEmpty || work.instance == nil { passOnWatches(of: work, for: systemState) }
         if !work.slices.isEmpty { send(work.slices, of: work.id.child, for: systemState) }
         if !calls.hasCrashed { perform(activitiesOf: work, for: systemState) }
         if work.isDone {
@@ -232,6 +236,17 @@ extension SystemStateDriver: SystemStateDelegate {
         for timer in step.timers { fire(timer, in: instance, for: systemState) }
         if step.touches { inTask { await self.touch(instance, for: systemState, $0) } }
         if work.compacts { Task.detached { await self.compact(instance, for: systemState) } }
+    }
+
+    /// Tells the hub's machine which watches an instance has opened and closed.
+    private func passOnWatches(of work: SystemStateCell.Work, for systemState: SystemStateCell) {
+        state.withLock { $0.watchers[work.producer] = work.instance == nil || $0.isOver ? nil : systemState }
+        if !work.step.watches.isEmpty { callbacks?.watch(work.step.watches) }
+    }
+
+    /// Handles the machine's report that a watched process has ended.
+    func heard(_ watch: OpenWatch, _ reason: ProcessEnd.Reason) {
+        state.withLock { $0.watchers[watch.id.producer] }?.change { $0.scheduler.heard(watch, reason) }
     }
 
     private func warn(of warnings: Scheduler.Warnings, _ instance: Instance) {
@@ -358,7 +373,8 @@ extension SystemStateDriver {
             if error == nil, let failure = await call(timer, method, in: instance, missedTicks: ticks.missed) {
                 error = failure.text
                 // Only the calls of an entity are undone.
-                if failure.mayHaveChanged, instance.kind.entity == nil, !instance.kind.kind.isSystem {
+                let isFinal = failure.mayHaveChanged && instance.kind.entity == nil && !instance.kind.kind.isSystem
+                if isFinal || timer.isOnLastAttempt {
                     changed = Receiver(instance.child, of: instance.id.hub, kind: instance.kind.kind)
                 }
             }

@@ -67,6 +67,8 @@ final class SystemStateCell: Sendable {
         let id: ProcessID
         /// `nil` once the instance has ended.
         let instance: Instance?
+        /// Identifies the instance in the ids of its watches.
+        let producer: Stamp
         let now: Instant
         var step = Scheduler.Step()
         var losses: [ActivityLoss] = []
@@ -340,7 +342,7 @@ extension SystemStateCell {
         -> Work?
     {
         guard let id = state.home?.id else { return nil }
-        var work = Work(id: id, instance: state.instance, now: Clock.elapsed())
+        var work = Work(id: id, instance: state.instance, producer: state.scheduler.producer, now: Clock.elapsed())
         var isActive = false
         var isStopped = false
         switch state.phase {
@@ -352,6 +354,7 @@ extension SystemStateCell {
             work.step = state.scheduler.next(at: work.now, wall: wall, isInTurn: isInTurn, isMember: delegate.isMember)
         }
         if !isActive { work.step.activities.unbegun = state.scheduler.takeClaims() }
+        if state.instance == nil { work.step.watches += state.scheduler.closeWatches() }
         work.losses = state.scheduler.takeActivityLosses()
         work.hasFailures = state.instance != nil && state.scheduler.state.hasFailures
         state.lastPoll = wall

@@ -4,7 +4,7 @@ internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
 
-// Formats a process's failures, replicas and pending work for `phub lookup`: its timers, sends and activities.
+// Formats a process's failures, replicas and pending work for `phub lookup`: its timers, sends, activities and watches.
 extension ShownProcess {
     /// What `phub lookup` prints below the table.
     var details: [String] {
@@ -37,6 +37,9 @@ extension ShownPending {
         lines += (activities ?? []).map { "activity \($0.text)" }
         let more = (activityCount ?? 0) - (activities?.count ?? 0)
         if more > 0 { lines.append("and \(more) more activities") }
+        lines += (watches ?? []).map { "watch of \($0.id): \($0.method)" }
+        let unlisted = (watchCount ?? 0) - (watches?.count ?? 0)
+        if unlisted > 0 { lines.append("and \(unlisted) more watches") }
         return lines
     }
 }
