@@ -1937,6 +1937,13 @@ components:
             timerCount: {type: integer}
             sendCount: {type: integer}
             activityCount: {type: integer}
+            watchCount: {type: integer}
+            watches:
+              type: array
+              items:
+                type: object
+                required: [id, method]
+                properties: {id: {type: string}, method: {type: string}}
             activities:
               type: array
               items: {$ref: "#/components/schemas/PendingActivity"}

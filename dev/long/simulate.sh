@@ -27,7 +27,7 @@ simulator() { # configuration
 }
 
 profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities defaults)
-production=(recommended majority activities overload erasures releases transactions rushed-transactions upkeep differences)
+production=(recommended majority activities overload erasures releases transactions rushed-transactions upkeep differences watches)
 
 case "${1:-}" in
 regressions)

@@ -149,7 +149,7 @@ struct Searches: Equatable, Sendable {
         _ slot: Slot?, for search: Search, after round: Round, _ doubt: ViewDoubt?, _ hub: inout HubContext
     ) -> Bool {
         switch search.asker {
-        case .caller, .operation: return true
+        case .caller, .operation, .stop: return true
         case .newWatch, .watchedEnd: if doubt != nil { return false }
         }
         guard let slot, hub.registry.desired(of: slot) != nil else {

@@ -32,6 +32,8 @@ package enum Chance: UInt64 {
     case copies = 13
     /// Delays and faults of stores.
     case disks = 14
+    /// Watches and their targets.
+    case watches = 16
 
     package func stream(of seed: UInt64) -> SeededGenerator {
         var mixer = SeededGenerator(seed: seed ^ rawValue &* 0xD6E8_FEB8_6659_FD93)

@@ -89,6 +89,8 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case erased
         /// The store never has only a part of a transaction.
         case half
+        /// Each watch fires exactly once, and only after the start that it names has ended.
+        case watch
         /// The `expect` statements of a scenario hold.
         case expectation
     }

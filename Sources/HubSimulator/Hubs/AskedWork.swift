@@ -76,6 +76,7 @@ struct MemberBoot: Hashable {
 
 extension HostedHub {
     func beginRequests() {
+        if world.plan.conditions.hubs.hasWatches { later(.resumes { $0.useTargets() }, after: 0) }
         guard world.plan.conditions.hubs.clients > 0, seat < world.plan.nodes else { return }
         nextRequest = now.advanced(by: .milliseconds(Int64(chance.below(2_000))))
     }

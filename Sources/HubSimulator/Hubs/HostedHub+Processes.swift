@@ -90,6 +90,7 @@ extension HostedHub {
             routeChanged(of: child)
         case .leave(let remains):
             giveBackClaims(of: number)
+            if !world.watches.all.isEmpty { pass(change(schedulerOf: number) { $0.closeWatches() }) }
             endSnapshotStream(number, remains)
             if world.mayBeStopped(child) { leaveSystemState(of: number, remains) }
             guard instance.life.isStopAsked, world.isNew(child) else { break }

@@ -204,6 +204,7 @@ extension HostedHub {
         if isJob(child) { return declare(for: call, in: number) }
         if hasUpkeep { mayChangeReminder(in: number) }
         if world.isScripted { return runScriptedMethod(of: call, in: number) }
+        if mayOwe, !world.isClosing { mayWatch(in: number) }
         if mayOwe, world.plan.conditions.hubs.hasActivities, !world.isClosing { mayPerform(in: number) }
         guard mayOwe, !world.isClosing, storeChance.below(2) == 0,
             let receiver = storeChance.below(2) == 0 ? child : world.someChild(of: id, &storeChance)
@@ -278,6 +279,7 @@ extension HostedHub {
                 schedulerOf: number, { $0.next(at: now, wall: wall, isInTurn: isInTurn, isMember: isMember) })
         else { return }
         perform(step.activities, of: child, in: number)
+        pass(step.watches)
         if orphans[number]?.scheduler.isDone == true { return orphans[number] = nil }
         if step.stops { askToStop(number) }
         for timer in step.timers { fire(timer, in: number) }
@@ -378,6 +380,7 @@ extension HostedHub {
         world.once.timers.insert(call)
         world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
         execute(call, in: number, mayOwe: false)
+        if timer.call.method == "ended" { noteEnd(timer.call, in: number) }
         if timer.call.method == "done", let state = instances[number]?.state {
             world.activities.answers[state] = Array(timer.call.arguments.dropFirst(8))
         }

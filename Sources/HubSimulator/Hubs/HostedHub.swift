@@ -90,6 +90,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var wakes: WakeMachine<String>?
     @exclusivity(unchecked) var wakeInbox: [WakeEvent<String>] = []
     @exclusivity(unchecked) var searches: [UInt64: (child: ChildID, since: Instant)] = [:]
+    /// What follows the answers to ``WatchEvent/targetsAsked(_:_:)``, by their numbers.
+    var watchQuestions: [UInt64: (HostedHub) -> Void] = [:]
     /// The children that are being looked for in the stores because a timer of theirs is due.
     @exclusivity(unchecked) var waking: Set<ChildID> = []
     /// `nil` unless it follows a live list.
@@ -314,8 +316,13 @@ extension HostedHub {
         switch note {
         case .informed(let isInformed): informed(isInformed)
         case .sizeChanged(let size): tell(.sizeChanged(size))
-        case .gaveUp(let child, _): later(.resumes { $0.restart(child) }, after: .seconds(6))
-        case .searched(let number, let result): searched(number, result)
+        case .gaveUp(let child, _):
+            world.watches.gaveUp.insert(child)
+            later(.resumes { $0.restart(child) }, after: .seconds(6))
+        case .searched(let number, let result):
+            guard let goOn = watchQuestions.removeValue(forKey: number) else { return searched(number, result) }
+            if case .unsure = result {} else { goOn(self) }
+        case .watchEnded(let watch, let reason): heard(watch, reason)
         case .erased(let stop): tell(.stopped([stop], isAwaited: true))
         case .stateDropped(let child, _, _): excuseDroppedState(of: child)
         case .signalled(let child, let signal): change(feedOf: child) { [now] in $0.signalled(signal, at: now) }

@@ -60,6 +60,7 @@ final class HubWorld {
     @exclusivity(unchecked) var once = OnceChecker()
     @exclusivity(unchecked) var stops = StopChecker()
     @exclusivity(unchecked) var activities = ActivityLedger()
+    var watches: WatchChecker
     @exclusivity(unchecked) var lives = LifeChecker()
     @exclusivity(unchecked) var transactions = TransactionChecker()
     @exclusivity(unchecked) var restores = RestoreChecker()
@@ -104,6 +105,7 @@ final class HubWorld {
         self.barriers = barriers
         self.meddler = meddler
         chance = Chance.hubs.stream(of: ~plan.seed)
+        watches = WatchChecker(chance: Chance.watches.stream(of: plan.seed))
         residents = Array(repeating: nil, count: plan.seats)
         let isSomeClockSet = plan.faults.contains { if case .jump = $0.fault { true } else { false } }
         hasJumps = isSomeClockSet || plan.conditions.wallSpread > 50

@@ -18,6 +18,10 @@ enum ConditionsMaker {
         conditions.hubs.hasErasures = profile == .erasures
         conditions.hubs.hasReleases = profile == .releases
         conditions.hubs.setup.allowsTransactions = profile == .transactions || profile == .transactionsInLoadSpikes
+        if profile == .watches {
+            conditions.hubs.hasWatches = true
+            conditions.hubs.giveUpAfter = 4
+        }
         if profile == .upkeep {
             conditions.hubs.hasUpkeep = true
             conditions.hubs.hasErasures = seed.isMultiple(of: 2)

@@ -45,6 +45,7 @@ package struct HubConditions: Hashable, Sendable {
     /// How long each method takes; `nil` if that varies.
     package var turnTime: Time?
     package var hasActivities = false
+    package var hasWatches = false
     package var hasLoadSpikes = false
     /// Whether states are large enough to be saved as differences.
     package var hasLargeStates = false

@@ -69,7 +69,8 @@ package struct PlanMaker {
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .defaults: [.isolation, .halves, .pause, .crashTogether, .coldStart, .leave, .dwindle, .dwindle]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
-            case .overlaps, .recommended, .majority, .activities, .overload, .erasures, .releases, .transactions,
+            case .overlaps, .recommended, .majority, .activities, .watches, .overload, .erasures, .releases,
+                .transactions,
                 .transactionsInLoadSpikes, .upkeep, .differences:
                 []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]

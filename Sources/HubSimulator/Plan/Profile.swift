@@ -70,6 +70,9 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// `records`. In the others, any nodes crash or are cut off together, and the cluster dwindles to one node and comes
     /// back without it.
     case defaults
+    /// As `recommended` for odd seeds and as `records` for even ones. Processes watch others, which are stopped, give up
+    /// and are started again.
+    case watches
 
     /// The profile that supplies the faults and checks for this seed. Some profiles only add features to another.
     func base(of seed: UInt64) -> Profile {
@@ -77,6 +80,7 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
         case .overload, .erasures, .releases, .transactions, .transactionsInLoadSpikes, .upkeep, .differences:
             .recommended
         case .activities: seed.isMultiple(of: 2) ? .stops : .recommended
+        case .watches: seed.isMultiple(of: 2) ? .records : .recommended
         case .defaults: [.stores, .defaults, .splits, .defaults, .records, .defaults][Int(seed % 6)]
         default: self
         }

@@ -119,6 +119,7 @@ struct HubInspection {
         if hubs.hasStops, hubs.isClosing { hubs.stops.check(on: first) }
         if hubs.isClosing { hubs.restores.check(on: first) }
         if hubs.isClosing { hubs.activities.check(on: first) }
+        if hubs.isClosing { hubs.watches.check(states, isQuiet: isQuiet, on: first) }
         // While callers go on, an event may be on its way.
         if hubs.isClosing { for hub in serving { hub.checkReaders(states) } }
     }

@@ -58,7 +58,7 @@ extension HubProcess {
 
     /// Ends the watch of a process, if there is one. Its method is not called, even if the process has already ended.
     public func unwatch(_ process: some HubProcess) {
-        guard id.info?.systemState != nil, process.id.hub == context.hub.id else { return }
+        guard id.info?.systemState != nil, process.id.hub.shown == id.hub.shown else { return }
         try? changeScheduler(onlyAppends: true) { [child = process.id.child] in $0.unwatch(child) }
     }
 }
@@ -68,7 +68,7 @@ extension Hub {
     fileprivate func watchable<Other: HubProcess>(_ process: Other) throws(HubError) -> ChildID {
         try process.id.child.validate()
         if Other.self is any Entity.Type { throw HubError(watchingSleeper: process.id.child) }
-        if process.id.hub == id { return process.id.child }
+        if process.id.hub.shown == id { return process.id.child }
         let why = "\(process.id) cannot be watched from hub \(id): watch it from a process of its own hub"
         throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
     }

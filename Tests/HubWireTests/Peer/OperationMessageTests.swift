@@ -135,6 +135,7 @@ struct OperationMessageTests {
                 stamp: Stamp(time: 5, incarnation: Incarnation(rawValue: 1)), heard: .zero,
                 slice: 7, wantsAnswer: true)),
         .sought(.max, ["a", "ü"]), .registered(1, []),
+        .registered(2, ["a"], since: [Stamp(time: 7, incarnation: Incarnation(rawValue: 3))]),
         .traps(
             TrapNews(
                 release: Release(7),
