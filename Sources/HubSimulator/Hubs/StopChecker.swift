@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
 /// Checks that no call takes effect twice across stops, that every send is delivered or reported, and that a stop does
 /// not miss a process that has a saved state.
