@@ -1309,6 +1309,34 @@ paths:
                 properties:
                   ids: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/ID"}}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/children:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: The processes that have one of these ids as their parent
+      operationId: childrenOf
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [ids]
+              properties:
+                ids: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/ID"}}
+              additionalProperties: false
+      responses:
+        "200":
+          description: Their children, sorted
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ids]
+                properties:
+                  ids: {type: array, items: {$ref: "#/components/schemas/ID"}}
+        default: {$ref: "#/components/responses/Fault"}
   /v1/backup/compare:
     parameters:
       - {$ref: "#/components/parameters/hub"}
@@ -1922,10 +1950,13 @@ components:
         hasGivenUp: {type: boolean, description: "It is `failing`, and is tried again only by a restart"}
         tags: {type: array, items: {type: string}}
         metadata: {type: object}
+        parent: {type: string, description: The process with which it is stopped}
         failure: {$ref: "#/components/schemas/Failure"}
         held: {type: string, description: "Why a trap keeps it from running. Listings leave out `failure`, this and what follows"}
         isQuarantined: {type: boolean, description: "It or its kind keeps trapping, so it is `failing`. Listings have this too"}
         stalled: {type: string, description: "What it waits for, if it has been unable to start or to commit for ten seconds"}
+        children: {type: array, maxItems: 100, items: {type: string}, description: The first of its children by id}
+        childCount: {type: integer, description: "How many children it has, if any"}
         lastSaved: {type: string, format: date-time, description: When the state that the store has was taken}
         arguments: {description: "What it was started with, or a text with their size if they are large. Only for the full token"}
         pendingFault: {type: string, description: "Why `pending` is missing"}

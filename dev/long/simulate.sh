@@ -26,7 +26,7 @@ simulator() { # configuration
     echo "$package/.build/$1/phub-sim"
 }
 
-profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities defaults)
+profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities defaults trees)
 production=(recommended majority activities overload erasures releases transactions rushed-transactions upkeep differences watches)
 
 case "${1:-}" in

@@ -73,6 +73,7 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     package var failures: Int
     package var tags: [String]
     package var metadata: [String: JSONValue]
+    package var parent: String?
     /// `true` if it has failed too often, and waits for a restart. Its state is `failing`, which 1.6 knows.
     package var hasGivenUp: Bool?
     /// The last failure, even if the process runs again. Listings leave out this and the following properties.
@@ -84,6 +85,9 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     /// What the process waits for, if it has long been unable to start or to commit.
     package var stalled: String?
     package var replicas: [ShownReplica]?
+    /// The first of its children by id, and the number of all, if it has any.
+    package var children: [String]?
+    package var childCount: Int?
     /// Its timers and outgoing messages. If they could not be read, `pendingFault` says why.
     package var pending: ShownPending?
     package var pendingFault: String?

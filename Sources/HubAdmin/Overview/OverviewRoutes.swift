@@ -172,6 +172,10 @@ extension ShownProcess {
         process.replicas = hub.instances(of: ChildID(id)).map {
             ShownReplica(node: $0.node.rawValue, role: "\($0.role)")
         }
+        if case let children = hub.knownChildren(of: ChildID(id)), !children.isEmpty {
+            process.children = children.map(\.id).sorted().prefix(AdminLimits.pageLength).map(\.rawValue)
+            process.childCount = children.count
+        }
         (process.pending, process.pendingFault) = await pending
         process.lastSaved = await lastSave.map(ShownTime.text)
         return process

@@ -24,6 +24,15 @@ struct BackupRoutes: Sendable {
     private struct Existing: AdminBody {
         var ids: [String]
         static let keys = ["ids"]
+
+        func checked() throws -> [ChildID] {
+            guard ids.count <= AdminLimits.longestPage else {
+                throw AdminFault.bad("\"ids\" has more than \(AdminLimits.longestPage)")
+            }
+            let children = ids.map { ChildID($0) }
+            for id in children { try id.validate() }
+            return children
+        }
     }
 
     private struct Restore: Decodable {
@@ -142,13 +151,13 @@ struct BackupRoutes: Sendable {
             },
             .post("/v1/backup/existing", query: ["hub"]) { request in
                 let hub = try hub(of: request)
-                let ids = try await request.body(Existing.self).ids.map { ChildID($0) }
-                guard ids.count <= AdminLimits.longestPage else {
-                    throw AdminFault.bad("\"ids\" has more than \(AdminLimits.longestPage)")
-                }
-                for id in ids { try id.validate() }
-                return .json(
-                    ExistingAnswer(ids: try await hub.backupSite.existing(among: ids, in: hub.id).map(\.rawValue)))
+                let found = try await hub.backupSite.existing(among: request.body(Existing.self).checked(), in: hub.id)
+                return .json(ExistingAnswer(ids: found.map(\.rawValue)))
+            },
+            .post("/v1/backup/children", query: ["hub"]) { request in
+                let hub = try hub(of: request)
+                let found = try await hub.backupSite.children(of: request.body(Existing.self).checked(), in: hub.id)
+                return .json(ExistingAnswer(ids: found.map(\.rawValue)))
             },
             .post("/v1/backup/compare", query: ["hub"]) { request in
                 let hub = try hub(of: request)

@@ -99,7 +99,7 @@ extension ShownProcess {
             id: entry.id.rawValue, kind: entry.kind.rawValue, hub: hub.rawValue, node: entry.host?.node.rawValue,
             epoch: entry.host.map { "\($0.epoch)" }, state: ProcessState(entry), failures: entry.failures,
             tags: entry.tags.sorted(), metadata: entry.metadata.mapValues(JSONValue.init),
-            hasGivenUp: entry.hasGivenUp ? true : nil)
+            parent: entry.parent?.rawValue, hasGivenUp: entry.hasGivenUp ? true : nil)
         if entry.quarantine != nil { isQuarantined = true }
     }
 }

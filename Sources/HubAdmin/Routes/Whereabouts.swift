@@ -27,7 +27,7 @@ package struct Whereabouts: Codable, Hashable, Sendable {
     package enum Reason: String, Codable, Hashable, Sendable, CaseIterable {
         /// The node was chosen by hashing the id over the members that accept processes.
         case hashed
-        /// Placed by a move, its start or the hub's distribution.
+        /// Placed by a move, its start, its root or the hub's distribution.
         case placed
         /// Running, but due to move to another node.
         case moving
@@ -52,7 +52,8 @@ extension Whereabouts {
             recorded: hub.specification(of: id)?.nodes.map(\.rawValue) ?? [], failures: process.failures,
             takers: hub.members.filter { $0.service == .inService && $0.traits.weight > 0 }.map(\.name.rawValue),
             isHashed: hub.isHashed, isPartitioned: hub.isPartitioned, isAsleep: process.state == .asleep,
-            hasGivenUp: process.hasGivenUp == true, isQuarantined: process.isQuarantined == true)
+            hasGivenUp: process.hasGivenUp == true, isQuarantined: process.isQuarantined == true,
+            root: hub.root(of: id)?.rawValue, awaitedForRoot: hub.awaitedForRoot(by: id))
         self.init(
             id: process.id, hub: process.hub, node: process.node, state: process.state, reason: facts.reason,
             place: facts.place, recorded: facts.recorded, failures: facts.failures, why: facts.why)
@@ -82,6 +83,9 @@ extension Whereabouts {
         var isAsleep = false
         var hasGivenUp = false
         var isQuarantined = false
+        /// The root of its tree, if that places it, and what keeps it from running there.
+        var root: String?
+        var awaitedForRoot: String?
     }
 }
 
@@ -93,12 +97,17 @@ extension Whereabouts.Facts {
         }
         guard let place else { return .staying }
         if place != node { return .moving }
-        return recorded.contains(node) || !isHashed ? .placed : .hashed
+        return recorded.contains(node) || !isHashed || root != nil ? .placed : .hashed
     }
 
     var why: String {
         let node = node ?? "no node"
         let target = place.map { " on \($0)" } ?? ""
+        if let awaitedForRoot, reason == .waiting || reason == .staying {
+            return
+                "\(id) \(reason == .waiting ? "is not running" : "still runs on \(node)"): it waits for \(awaitedForRoot)."
+        }
+        if let root, reason == .placed { return "\(id) runs on \(node) because its root \(root) belongs there." }
         return switch reason {
         case .hashed:
             "\(id) runs on \(node): hashing its id over the members that take processes (\(list)) selects \(node). "

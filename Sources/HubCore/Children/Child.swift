@@ -9,7 +9,7 @@ public struct Child: Hashable, Sendable {
     /// The name of the process type, which must be registered on the node that runs the child.
     public let kind: ProcessKind
     package var arguments: [UInt8]
-    /// User-defined values, at most 4 KiB when encoded.
+    /// User-defined values, at most 4 KiB when encoded, or 3.5 KiB if the child has a parent.
     public var metadata: [String: MetadataValue]
     /// Up to 16 tags of at most 64 bytes each.
     public var tags: Set<String>
@@ -24,6 +24,12 @@ public struct Child: Hashable, Sendable {
     /// How long the child may go without a call before it sleeps. The next call wakes it. If `nil`, the child runs
     /// until it is stopped.
     public var idle: Duration?
+    /// The process with which this child is stopped, and on whose node it runs. See <doc:Trees>.
+    public var parent: ChildID? {
+        get { link?.parent }
+        set { link = newValue.map { ParentLink(to: $0) } }
+    }
+    package var link: ParentLink?
     /// Why the arguments could not be encoded. The runtime never passes such a child to the state machines.
     package var flaw: String?
 

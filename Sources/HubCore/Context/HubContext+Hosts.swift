@@ -30,6 +30,7 @@ extension HubContext {
         var row = ReadRow(child: id, content: content, isComing: isComing, failures: failures)
         row.failedOn = failed?.host
         row.isUnregistered = !registry.isRegistered(slot)
+        row.parent = registry.families.link(of: slot)?.parent
         step.publish(row)
         return hosts.isEmpty || isComing
     }

@@ -16,6 +16,7 @@ extension HubContext {
 
     /// The owner, ignoring quarantines of code that has crashed a node.
     private mutating func usualOwner(of slot: Slot) -> NodeName? {
+        if followsRoot(slot) { return ownerByRoot(of: slot) }
         if candidates.isPlain, !registry.isPlaced(slot) { return candidates.owner(ofHash: registry.hash(of: slot)) }
         return candidates.owner(
             of: registry.id(of: slot), hash: registry.hash(of: slot), kind: registry.kind(of: slot),
@@ -39,6 +40,7 @@ extension HubContext {
     }
 
     private mutating func usualOwner(of id: ChildID, _ found: Registry.Found, kind: ProcessKind?) -> NodeName? {
+        if let slot = found.slot, followsRoot(slot) { return ownerByRoot(of: slot) }
         if candidates.isPlain, found.slot.map({ !registry.isPlaced($0) }) ?? true {
             return candidates.owner(ofHash: found.hash)
         }
@@ -61,6 +63,7 @@ extension HubContext {
 
     /// The nodes that may run a child: the recorded ones, or else the strategy's cached answer.
     mutating func nodes(of slot: Slot) -> [NodeName] {
+        let slot = placingRow(of: slot)
         if !candidates.isAsked || registry.isPlaced(slot) { return registry.placedOn(slot) }
         return namedOwners.name(of: registry.reference(to: slot), in: candidates.changes).map(candidates.nodes) ?? []
     }
@@ -72,7 +75,7 @@ extension HubContext {
 
     /// Whether a custom strategy has yet to say where the child runs.
     mutating func isPlacedLater(_ slot: Slot) -> Bool {
-        guard candidates.isAsked else { return false }
+        guard candidates.isAsked, case let slot = placingRow(of: slot) else { return false }
         if registry.isPlaced(slot) { return isUnplaced(slot) }
         return !namedOwners.isKnown(registry.reference(to: slot), in: candidates.changes)
     }
@@ -109,7 +112,8 @@ extension HubContext {
     /// Whether a start goes to the hash owner first, even if that lacks the kind. An entity's id has only one kind, and a
     /// speculative start gives way to the stored one.
     mutating func startsAtHashOwner(_ child: Child, _ found: Registry.Found, isSpeculative: Bool) -> Bool {
-        !isSpeculative && !candidates.places && !isRunning(found) && !settings.entities.contains(child.kind)
+        !isSpeculative && (!candidates.places || child.link != nil) && !isRunning(found)
+            && !settings.entities.contains(child.kind)
     }
 
     /// The nodes for a new child. Defaults to this node, because the requester has already consulted the strategy.
@@ -118,6 +122,10 @@ extension HubContext {
     }
 
     mutating func decider(of item: StartItem, _ found: Registry.Found) -> NodeName? {
+        // A node that does not know the parent yet goes by the requester's choice.
+        if let link = item.child.link, !isRunning(found) {
+            return owner(ofNew: link) ?? item.placedOn.first { view?.contains($0) == true } ?? refuser(hash: found.hash)
+        }
         let nodes = candidateNodes(of: item)
         if nodes.isEmpty || isRunning(found) { return owner(of: item.child.id, found, kind: item.child.kind) }
         return candidates.owner(of: item.child.id, hash: found.hash, kind: item.child.kind, on: nodes)

@@ -13,6 +13,8 @@ struct HubContext: Equatable, Sendable {
     var view: MemberView?
     var memberIncarnations: Set<Incarnation> = []
     var otherMembers = 0
+    /// Caches ``Registry/hasMemberWithoutParents``.
+    var hasMemberWithoutParents = false
     var candidates: Candidates
     /// Which ids each member says that it owns.
     var hashRanges: HashRanges

@@ -15,6 +15,7 @@ package struct ReadRow: Equatable, Sendable {
     package var end: End?
     /// Whether only this node, its host, knows the child.
     package var isUnregistered = false
+    package var parent: ChildID?
 
     package init(child: ChildID, content: Content, isComing: Bool = false, failures: Int = 0) {
         self.child = child

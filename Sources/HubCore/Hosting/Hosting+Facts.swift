@@ -30,8 +30,9 @@ extension Hosting {
         let own = hosted?.fact(incarnationBegan: hub.incarnationBegan, members: hub.memberIncarnations) ?? .nothing
         // A recorded placement moves a child even off a node that keeps its children. The exception is a cordoned node
         // that the placement names.
-        let followsPlacement =
-            hub.registry.isPlaced(slot) && !(hub.isCordoned && hub.registry.placedOn(slot).contains(hub.node))
+        let row = hub.placingRow(of: slot)
+        let placedOn = hub.registry.placedOn(row)
+        let followsPlacement = !placedOn.isEmpty && !(hub.isCordoned && placedOn.contains(hub.node))
         var facts = ChildFacts(
             node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own,
             duplicates: elsewhere.onMembers, isOnNonMember: elsewhere.isOnNonMember,

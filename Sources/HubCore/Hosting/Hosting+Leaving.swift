@@ -333,8 +333,8 @@ extension Hosting {
 
     /// The nodes that would own the child, the best first.
     private mutating func ranking(of slot: Slot, _ hub: inout HubContext) -> [NodeName] {
-        hub.candidates.ranking(
-            hash: hub.registry.hash(of: slot), kind: hub.registry.kind(of: slot), on: hub.nodes(of: slot))
+        let (row, nodes) = (hub.placingRow(of: slot), hub.nodes(of: slot))
+        return hub.candidates.ranking(hash: hub.registry.hash(of: row), kind: hub.registry.kind(of: slot), on: nodes)
     }
 
     private mutating func otherCandidates(for slot: Slot, _ hub: inout HubContext) -> [NodeName] {

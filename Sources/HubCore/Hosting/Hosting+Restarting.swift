@@ -80,7 +80,8 @@ extension Hosting {
         let slot = child.slot.slot
         guard child.history.hasGivenUp, hub.drain == nil, !hub.isEvacuating, let kind = hub.registry.kind(of: slot)
         else { return false }
-        return !hub.candidates.avoids(kind, hub.node) && hub.registry.placedOn(slot).first ?? hub.node == hub.node
+        let row = hub.placingRow(of: slot)
+        return !hub.candidates.avoids(kind, hub.node) && hub.registry.placedOn(row).first ?? hub.node == hub.node
     }
 
     /// Lets time pass for the failures and backoffs of all children, as a test's clock advances.

@@ -29,6 +29,8 @@ extension HubMachine {
                 if resendAnswerIfRetry(place) { continue }
                 let isLacking = isLacking(item.child.kind)
                 let found = hub.registry.find(item.child.id)
+                let mayBeInTree = item.child.link != nil || !hub.registry.families.isEmpty
+                if mayBeInTree, waitsForOrphan(.start([item], existing), found, request) { continue }
                 if let first = earlierRecipient(of: item, found, request) {
                     pass(.start([item], existing), to: first, request, place, &toForward)
                     continue
@@ -49,6 +51,8 @@ extension HubMachine {
                     pass(.start([item], existing), to: decider, request, place, &toForward)
                     continue
                 }
+                var item = item
+                if mayBeInTree, !link(&item.child, found, existing, request, place) { continue }
                 if isLacking {  // this node lacks more kinds than members track
                     refuseKind(item, found, existing, request, place)
                 } else {
@@ -279,7 +283,8 @@ extension HubMachine {
             return shedWakes()
         }
         // A requester whose version does not consult the strategy leaves placement to the owner.
-        let nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
+        var nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
+        if item.child.link != nil { nodes = [] }  // Its root places it.
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         let recorded = hub.registry.setDesired(
             content, since: since, for: item.child.id, at: found, operationID: request.operation,
@@ -398,6 +403,9 @@ extension HubMachine {
             return miss(item.child, request, place)
         }
         if item.known > desiredEntry.stamp { return }
+        if let why = hub.refusal(of: item) {
+            return acknowledgements.say(.decided(.failed(.refused(why)), stamp: .zero), place, &hub)
+        }
         if item.isRestart || item.host != nil, refusesStart(place) { return }
         // The requester has lifted the child's penalty, but that news has not arrived here. The requester retries.
         if item.isRestart, hub.penalty(of: slot) != nil { return }

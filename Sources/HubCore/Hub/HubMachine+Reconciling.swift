@@ -10,6 +10,7 @@ extension HubMachine {
         hub.budget -= 1
         if endIfPassivating(slot) { return }
         stopAwaitingFormerMembers(ifRunningElsewhere: slot)
+        if !hub.registry.families.isEmpty { reconcileFamily(of: slot) }
         let isStopping = !hub.stops.isEmpty && advanceStop(of: slot)
         if !isStopping {
             if !hub.registry.isRegistered(slot) { registerIfNeeded(slot) }

@@ -60,6 +60,7 @@ extension HubMachine {
     private mutating func awaited(by slot: Slot) -> String {
         if hub.penalty(of: slot) != nil { return "the end of its hold after a trap" }
         guard let child = hosting.children[slot] else {
+            if let awaited = hub.awaitedForRoot(by: slot) { return awaited }
             if hub.supervisor(of: slot) == nil { return "a member that can run its kind" }
             if hub.hashRangeVerdict(on: slot) == .unsettled, let member = hub.hashRanges.awaited.first {
                 return "\(member) to say which entities it runs"

@@ -28,7 +28,7 @@ extension HubMachine {
     }
 
     /// The member that has an instance of the child, or will make the next one, by the registry's newest report.
-    private mutating func host(of slot: Slot) -> NodeName? {
+    mutating func host(of slot: Slot) -> NodeName? {
         if let own = hosting.children[slot], own.arriving == nil, own.leaving?.isCommitted != true { return hub.node }
         let copies = hub.registry.copies(of: slot).filter { hub.memberIncarnations.contains($0.incarnation) }
         return copies.sorted { $0.copy.epoch > $1.copy.epoch }.compactMap { known -> NodeName? in
@@ -93,10 +93,10 @@ extension HubMachine {
         case .newWatch(let number):
             if let child = search.child { watches.searched(child, search.result, for: number, &hub) }
         case .watchedEnd: if let child = search.child { watches.searched(child, search.result, &searches, &hub) }
-        case .operation(let place):
+        case .operation(let place, let fault):
             // If a member has the child, the requester's retry will find it. A retry may also have done so already.
             guard search.result != .registered, hub.decided.state(of: place) == nil else { return }
-            let outcome = ChildOutcome.failed(search.result == .absent ? .unknown : .partitioned)
+            let outcome = ChildOutcome.failed(search.result == .absent ? fault : .partitioned)
             acknowledgements.say(.decided(outcome, stamp: .zero), place, &hub)
         }
     }

@@ -65,8 +65,10 @@ extension HubMachine {
     }
 
     /// Whether this node hosts the child, owes an answer about it, must publish it anew, or has to start or place it.
+    /// A parent concerns every node, because any may host its children.
     mutating func concernsThisNode(_ slot: Slot) -> Bool {
         if hosting.children.index(of: slot) != nil || hub.decided.isWatched(slot) || isOnNewcomer(slot) { return true }
+        if hub.registry.hasChildren(slot) { return true }
         guard hub.registry.desired(of: slot) == .running else { return false }
         return !hub.registry.isRegistered(slot) || hub.supervisor(of: slot) == hub.node || hub.isMovedToThisNode(slot)
             || (hub.candidates.isAsked && placer.isToPlace(slot, hosting.children, &hub))

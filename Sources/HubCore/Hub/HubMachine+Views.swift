@@ -52,6 +52,7 @@ extension HubMachine {
         if hub.candidates.isEmpty { nobodyTakes() } else { hub.drain?.stopsAt = nil }
         hub.registry.viewChanged(view, at: hub.now, into: &hub.step.actions)
         hub.chooseRecipients()
+        checkMembersKnowParents()
         act()
         compareMembers()
         awaitConfirmation()

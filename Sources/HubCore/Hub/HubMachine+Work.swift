@@ -35,6 +35,7 @@ extension HubMachine {
             if hosting.waitingOffers.count > 0, answerQueuedOffers() { isIdle = false }
             if hub.stops.hasQueued, advanceQueuedStop() { isIdle = false }
             if sweep.stepsLeft > 0, continueSweep() { isIdle = false }
+            if hub.registry.families.hasUnvisited, visitDescendants() { isIdle = false }
             if hosting.recovery.left > 0, hub.budget > 0 {
                 hosting.recoverMore(&hub)
                 isIdle = false
@@ -99,7 +100,7 @@ extension HubMachine {
             hub.registry.hasWork || (hasFirstView && hub.registry.hasDirty) || (readsMessages && hub.intake.count > 0)
             || requests.runnable.count > 0
             || sweep.stepsLeft > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0
-            || hosting.canMoveMore
+            || hosting.canMoveMore || hub.registry.families.hasUnvisited
             || hosting.canAnswerQueuedOffer || searches.hasWork || watches.hasWork || hub.stops.hasQueued
             || (hub.budget <= 0 && hasFirstView && unregistered.hasWork)
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
@@ -185,6 +186,7 @@ extension HubMachine {
             hub.tellLacking(to: node)
             hub.tellDeclared(to: node)
             exchangedHashRanges(with: node)
+            checkMembersKnowParents()
             resumeIfConfirmed()
             endWaitForReports()
         case .continueWork: break

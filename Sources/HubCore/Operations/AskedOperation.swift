@@ -30,6 +30,8 @@ package struct AskedOperation: Hashable, Sendable {
     /// The index of the next child to request or, at the end, to report.
     var next = 0
     private var index: BatchIndex
+    /// The unanswered parents in this start whose children are held back.
+    private var awaitedParents: Set<ChildID> = []
     /// Each child's outcome, held back if the operation rolls back on failure.
     private(set) var kept: [ChildOutcome?]
     var hasFailed = false
@@ -227,6 +229,24 @@ extension AskedOperation {
     package mutating func placesElsewhere(_ number: UInt32, in view: UInt64) -> Bool {
         guard let place = position(of: number), open[place].placedIn != view else { return false }
         open[place].placedIn = view
+        return true
+    }
+
+    /// Returns whether a child is held back, because this operation is still starting its parent.
+    mutating func waitsForParent(_ child: Int) -> Bool {
+        guard case .start(let children, _) = work, let parent = children[child].parent,
+            let found = index.find(parent, id: { children[$0].id }), found < child,
+            let chunk = chunk(UInt32(found / Limits.operationChunk)),
+            chunk.items[found % Limits.operationChunk] != .done
+        else { return false }
+        awaitedParents.insert(parent)
+        return true
+    }
+
+    /// Makes the children that waited for a parent due, and returns whether there are any.
+    mutating func releaseChildren(of parent: ChildID, at now: Instant) -> Bool {
+        guard !awaitedParents.isEmpty, awaitedParents.remove(parent) != nil else { return false }
+        hurry(at: now)
         return true
     }
 

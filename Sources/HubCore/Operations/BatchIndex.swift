@@ -19,18 +19,31 @@ struct BatchIndex: Hashable, Sendable {
     /// - Returns: `false` if the id is a duplicate.
     mutating func insert(_ index: Int, id: (Int) -> ChildID) -> Bool {
         if entries.isEmpty { return true }
-        let own = id(index)
-        let hash = XXHash64.hash(own.rawValue)
+        let (position, tag) = probe(id(index), id: id)
+        guard entries[position] == .max else { return false }
+        entries[position] = tag | UInt32(index)
+        return true
+    }
+
+    /// The index of an id that was inserted.
+    func find(_ child: ChildID, id: (Int) -> ChildID) -> Int? {
+        guard !entries.isEmpty, case let entry = entries[probe(child, id: id).position], entry != .max else {
+            return nil
+        }
+        return Int(entry) & (entries.count - 1)
+    }
+
+    /// The position of the id's entry, or else of the free entry that it would get, and the entry's high bits.
+    private func probe(_ child: ChildID, id: (Int) -> ChildID) -> (position: Int, tag: UInt32) {
+        let hash = XXHash64.hash(child.rawValue)
         let mask = entries.count - 1
         let indexMask = UInt32(mask)
-        let entry = UInt32(truncatingIfNeeded: hash >> 32) & ~indexMask | UInt32(index)
+        let tag = UInt32(truncatingIfNeeded: hash >> 32) & ~indexMask
         var position = Int(truncatingIfNeeded: hash) & mask
-        while entries[position] != .max {
-            let known = entries[position]
-            if (known ^ entry) & ~indexMask == 0, id(Int(known & indexMask)) == own { return false }
+        while case let known = entries[position], known != .max {
+            if known & ~indexMask == tag, id(Int(known & indexMask)) == child { break }
             position = (position + 1) & mask
         }
-        entries[position] = entry
-        return true
+        return (position, tag)
     }
 }

@@ -31,6 +31,8 @@ package enum ChildFault: Hashable, Sendable {
     case duplicate
     /// No such child is desired.
     case unknown
+    /// The new child's parent, or one of that parent's ancestors, is not desired.
+    case unknownParent(ChildID)
     case startFailed(StartFault, on: NodeName)
     /// No member takes the child.
     case noOwner

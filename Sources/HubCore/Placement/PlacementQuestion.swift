@@ -57,7 +57,7 @@ extension PlacementQuestion {
     ///
     /// - Throws: ``HubError`` if the strategy rejects a start or places it invalidly.
     package func answer(of strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
-        if children.contains(where: \.id.isSystem) { return try answerWithSystemProcesses(of: strategy) }
+        if children.contains(where: bypassesStrategy) { return try answerWithoutSome(of: strategy) }
         if case .owners = reason { return .owners(owners(of: strategy)) }
         if isStart, let options { try strategy.validate(children, options) }
         guard let rows = strategy.place(children, options, copies: 1, in: view) else {
@@ -76,16 +76,19 @@ extension PlacementQuestion {
             })
     }
 
-    /// Places the hub's own system processes by hashing, and asks the strategy only about the other children.
-    private func answerWithSystemProcesses(of strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
+    /// The hub's own system processes are placed by hashing, and a child with a parent by its root.
+    private func bypassesStrategy(_ child: Child) -> Bool { child.id.isSystem || child.link != nil }
+
+    /// Asks the strategy only about the children that do not bypass it.
+    private func answerWithoutSome(of strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
         var rest = self
-        rest.children.removeAll(where: \.id.isSystem)
+        rest.children.removeAll(where: bypassesStrategy)
         let none: PlacementAnswer = if case .owners = reason { .owners([]) } else { .nodes([]) }
         let answer = rest.children.isEmpty ? none : try rest.answer(of: strategy)
         guard answer.rows.count == rest.children.count else { return answer }
         var rows = answer.rows[...]
         func all(_ own: (ChildID) -> [NodeName]) -> [[NodeName]] {
-            children.map { $0.id.isSystem ? own($0.id) : rows.removeFirst() }
+            children.map { bypassesStrategy($0) ? own($0.id) : rows.removeFirst() }
         }
         if case .nodes = answer { return .nodes(all { _ in [.anywhere] }) }
         return .owners(all { RendezvousHashing().owners(of: [$0], copies: 1, in: view).first ?? [] })

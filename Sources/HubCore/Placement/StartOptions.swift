@@ -54,6 +54,9 @@ public struct StartOptions: Hashable, Sendable {
         case refuse = 0
         /// The existing child counts as started if it is of the same kind.
         case keep = 1
+
+        /// Whether a start with this policy may replace the specification of an existing child.
+        func replaces(isDeclared: Bool) -> Bool { isDeclared || (self != .keep && self != .refuse) }
     }
 }
 

@@ -34,6 +34,7 @@ extension Registry {
         var desiredEntry = DesiredChild(
             id: id, stamp: clock.mint(at: now), since: since, operationID: operationID, content: content)
         desiredEntry.scope = scope
+        if !families.isEmpty { keepLink(of: slot, in: &desiredEntry) }
         guard write(desiredEntry, to: slot, position: log.last + 1, as: exposure, at: now) else {
             free(slot)
             return nil
@@ -216,6 +217,7 @@ extension Registry {
 
     /// Frees a slot if it has no entry, copies or pins and is not dirty.
     package mutating func free(_ slot: Slot) {
+        if !families.isEmpty { unlinkIfEnded(slot) }
         guard isUnused(slot), !desiredEntries[slot.index].isDirty else { return }
         desiredEntries[slot.index] = DesiredRow()
         table.remove(slot)
@@ -327,6 +329,7 @@ extension Registry {
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
             placedOn: placedOn, revision: child.revision, idle: child.idle, history: history)
         if !placedOn.isEmpty { counts.placed += 1 }
+        setLink(child.link, of: slot)
         if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
     }
 
@@ -335,6 +338,7 @@ extension Registry {
         let row = desiredEntries[slot.index]
         guard row.state != .none else { return }
         work.count()
+        if !families.isEmpty, let stop = stop(of: slot) { families.remember(stop, of: id(of: slot)) }
         toggleInDigests(slot, bucketCount: -1)
         if row.state == .running { counts.running -= 1 } else { counts.stopped -= 1 }
         if row.extra != .none {

@@ -32,6 +32,7 @@ extension Registry {
             round: round, horizon: horizon, isReady: isReady, relaysChanges: settings.relaysChanges, digest: digest,
             slices: sliceSummaries)
         summary.hasHashRange = settings.hasHashRange
+        summary.knowsParents = true
         return summary
     }
 

@@ -50,6 +50,7 @@ extension Registry {
     mutating func heard(_ summary: Summary, from peerIndex: Int) {
         let relaysChanges = summary.relaysChanges
         peers[peerIndex].hasHashRange = summary.hasHashRange
+        peers[peerIndex].knowsParents = summary.knowsParents
         if settings.relaysChanges, (peers[peerIndex].relaysChanges ?? true) != relaysChanges {
             needsChoice = true; hasNews = true
         }

@@ -174,6 +174,7 @@ extension Registry {
             child.revision = extras[row.extra].revision
             child.idle = extras[row.extra].idle
         }
+        child.link = families.link(of: slot)
         return child
     }
 

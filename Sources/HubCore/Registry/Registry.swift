@@ -23,6 +23,7 @@ package struct Registry: Sendable {
     var extras = Pool<DesiredExtra>(blank: DesiredExtra())
     var kinds = KindNames()
     var tags = TagIndex()
+    var families = Families()
 
     var copies = Pool<CopyRow>(blank: CopyRow())
     var targets = Pool<CopyTarget>(blank: CopyTarget())

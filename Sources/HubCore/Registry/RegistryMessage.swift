@@ -166,6 +166,8 @@ package struct Summary: Equatable, Sendable {
     package var relaysChanges: Bool
     /// Whether the sender may run unregistered children.
     package var hasHashRange = false
+    /// `false` up to ProcessHub 1.6.
+    package var knowsParents = false
     package var digest: UInt64
     package var slices: [SliceSummary]
 

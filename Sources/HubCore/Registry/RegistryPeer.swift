@@ -39,6 +39,8 @@ struct RegistryPeer: Equatable, Sendable {
     var relaysChanges: Bool?
     /// Whether the peer may run unregistered children; `nil` until its first summary.
     var hasHashRange: Bool?
+    /// Assumed until its first summary.
+    var knowsParents = true
     var isRecipient = false
     /// The members to which this node relays the peer's changes.
     var next: [NodeName] = []

@@ -96,7 +96,8 @@ extension Acknowledgements {
         awaitHolders(.changed(holders: 1), stamp, LogPosition(position), slot, place, &hub)
     }
 
-    /// Completes a stop once no member reports an instance, and every possible host has the tombstone or has left.
+    /// Completes a stop once no member reports an instance, every possible host has the tombstone or has left, and
+    /// the child's descendants have ended.
     private mutating func settleStop(
         _ slot: Slot, _ stamp: Stamp, _ position: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
         _ hosted: borrowing HostedChildren, _ hub: inout HubContext
@@ -120,6 +121,8 @@ extension Acknowledgements {
                 host != hub.node && hub.view?.contains(host) == true && !hub.registry.holds(host, LogPosition(position))
             }
             if isStillHosted || hasUninformedHost { return waitForHosts(slot) }
+            // The end of the last child brings the parent here again. A member that runs 1.6 would never stop its own.
+            if hub.registry.hasChildren(slot), !hub.hasMemberWithoutParents { return }
         }
         hub.decided.unwatch(slot, place)
         awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, LogPosition(position), slot, place, &hub)

@@ -95,6 +95,7 @@ extension Requests {
             }
             didAny = true
             if let answer = operation.seen(chunk: item.chunk, place: item.place) { settled.append(answer) }
+            if operation.releaseChildren(of: child, at: hub.now) { runnable.append(number) }
         }
         return (settled, didAny)
     }

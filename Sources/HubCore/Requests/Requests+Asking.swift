@@ -117,15 +117,20 @@ extension Requests {
     mutating func request(_ operation: inout AskedOperation, _ chunk: UInt32, _ hub: inout HubContext) {
         guard let open = operation.chunk(chunk) else { return }
         var places: [(owner: NodeName, places: [UInt8])] = []
-        var stopped: [ItemAnswer] = []
+        var failed: [ItemAnswer] = []
         var unplaced: [Int] = []
         for place in open.waitingPlaces {
             let index = operation.index(chunk: chunk, place: place)
             // A start from the configuration does not revive a child that a user has stopped.
             if hub.isDeclaredButStopped(operation.work, index) {
-                stopped.append(ItemAnswer(place: place, result: .decided(.failed(.unknown), stamp: .zero)))
+                failed.append(ItemAnswer(place: place, result: .decided(.failed(.unknown), stamp: .zero)))
                 continue
             }
+            if let why = refusalForParent(operation.work, index, &hub) {
+                failed.append(ItemAnswer(place: place, result: .decided(.failed(.refused(why)), stamp: .zero)))
+                continue
+            }
+            if operation.waitsForParent(index) { continue }
             let nodes = operation.nodes(at: index)
             guard var owner = ownerToAsk(operation.work, index, on: nodes, isRecorded: operation.isRecorded, &hub)
             else {
@@ -143,7 +148,7 @@ extension Requests {
                 places.append((owner, [place]))
             }
         }
-        if !stopped.isEmpty { hub.send(.answered(operation.key, chunk: chunk, stopped), to: hub.node) }
+        if !failed.isEmpty { hub.send(.answered(operation.key, chunk: chunk, failed), to: hub.node) }
         if !unplaced.isEmpty { placeElsewhere(unplaced, chunk, of: &operation, &hub) }
         for (owner, places) in places {
             var request = OperationRequest(
@@ -198,7 +203,7 @@ extension Requests {
             return host.node
         }
         // Fast path: the owner depends only on the hash.
-        if hub.candidates.isPlain, hub.registry.counts.placed == 0 {
+        if hub.candidates.isPlain, hub.registry.counts.placed == 0, hub.registry.families.isEmpty {
             return hub.candidates.owner(ofHash: SlotTable.hash(id.rawValue))
         }
         let found = hub.registry.find(id)
@@ -222,6 +227,7 @@ extension Requests {
                 let nodes = operation.isRecorded ? operation.nodes(at: index) : []
                 var item = StartItem(place: place, child: children[index], placedOn: nodes)
                 if !options.sleepers.isEmpty { item.sleptUnder = options.sleepers[item.child.id] ?? .none }
+                addParent(to: &item, &hub)
                 return item
             }
             return .start(items, options.existing)
@@ -229,6 +235,7 @@ extension Requests {
         case .undo: return .undo(stopItems(of: operation, chunk, places, &hub))
         case .change(var item):
             item.known = knownStamp(of: item.child, &hub)
+            if item.metadata != nil { item.link = hub.link(ofRunning: item.child) }
             return .change(item)
         }
     }

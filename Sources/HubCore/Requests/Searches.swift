@@ -11,8 +11,8 @@
 struct Searches: Equatable, Sendable {
     enum Asker: Equatable, Sendable {
         case caller(UInt64)
-        /// A stop or a change that this node decides.
-        case operation(ItemPlace)
+        /// An operation that this node decides, and its fault if the child is absent.
+        case operation(ItemPlace, orFails: ChildFault = .unknown)
         /// The roll call of this node's stop with that number.
         case stop(UInt64)
         /// A ``WatchEvent/targetsAsked(_:_:)``, and an end that ``Watches`` suspects. Both need a majority even for a

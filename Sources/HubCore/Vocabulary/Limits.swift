@@ -159,7 +159,11 @@ package enum Limits {
     /// The encoded arguments of a child. Leaves room in a frame for its other fields.
     package static let childArgumentBytes = 512 << 10
     package static let metadataBytes = 4 << 10
+    /// Leaves room for the link to the parent, which travels with the metadata. 1.6 reads no more than `metadataBytes`.
+    package static let metadataBytesWithParent = metadataBytes - 512
     package static let metadataDepth = 16
+    /// How many ancestors a child may have. Finding its owner reads each of them.
+    package static let treeDepth = 8
     package static let tags = 16
     package static let tagBytes = 64
     /// How long one hook may take.

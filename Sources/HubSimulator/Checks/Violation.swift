@@ -69,6 +69,8 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case resurrection
         /// S11: undesired or misplaced instances do not run for long.
         case orphan
+        /// A child ends if and only if it or an ancestor was stopped, and runs on the node of its root.
+        case trees
         /// S12: lookups reflect running instances and acknowledged operations.
         case lookup
         /// S13: hooks report each activation's start and end once, in order.

@@ -90,6 +90,7 @@ extension HostedHub {
             return resetClusterSize()
         }
         let deadline = Duration.nanoseconds(chance.within(.milliseconds(200)...HubConditions.longestDeadline))
+        if conditions.hasTrees, id == HubWorld.name(0), chance.below(4) > 0 { return requestForTree(deadline) }
         if chance.below(100) == 0, !world.losesNothing { return requestMuch(conditions, deadline) }
         let count = 1 + chance.index(below: conditions.batch)
         if conditions.isEachIDUsedOnce { return requestOnce(count, conditions, deadline) }
@@ -180,7 +181,7 @@ extension HostedHub {
         operations[number]?.isFleeting = Set(
             children.filter {
                 $0.restart != .permanent || $0.idle != nil || Behaviour($0.kind) == .exit || world.isNew($0.id)
-                    || world.mayBeStopped($0.id) || (mayBeKept && !Behaviour($0.kind).isSteady)
+                    || $0.parent != nil || world.mayBeStopped($0.id) || (mayBeKept && !Behaviour($0.kind).isSteady)
             }.map(\.id))
         post(.startAsked(OperationID(number), children, options))
     }

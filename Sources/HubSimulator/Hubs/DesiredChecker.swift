@@ -235,7 +235,7 @@ final class HubRemains: MachineHolder {
 private struct Holding {
     var version: DesiredChild.Version
     var isRunning: Bool
-    /// It does not end by itself.
+    /// It ends neither by itself nor with a parent.
     var isPermanent: Bool
     var bootNumbers: [Int] = []
     /// Includes holders that ended recently.
@@ -250,7 +250,8 @@ private struct Holding {
         guard let own = hub.inspect({ KnownDesired(child, $0.registry) }) else { return nil }
         version = own.version
         isRunning = own.isRunning
-        isPermanent = isRunning && own.restart == .permanent && own.behaviour != .exit
+        isPermanent =
+            isRunning && own.restart == .permanent && own.behaviour != .exit && !hub.world.trees.hasParent(child)
         for known in registries {
             if known.isLiving { smallestView = min(smallestView, known.members) }
             let (desiredEntry, horizon) = known.holder.inspect {

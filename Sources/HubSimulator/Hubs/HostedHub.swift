@@ -290,7 +290,9 @@ extension HostedHub {
             break
         case .countTurns(let instances): for instance in instances { count(instance) }
         case .passivateInstances(let instances): passivate(instances)
-        case .publish(let rows): publish(rows)
+        case .publish(let rows):
+            world.trees.checkEnds(in: rows, on: self)
+            publish(rows)
         case .answer(let operation, let answers): answered(operation.number, answers)
         case .finished(let operation, let isRolledBack): finished(operation.number, isRolledBack: isRolledBack)
         case .failed(let operation, _): failed(operation: operation.number)

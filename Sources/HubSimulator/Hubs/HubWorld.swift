@@ -62,6 +62,7 @@ final class HubWorld {
     @exclusivity(unchecked) var activities = ActivityLedger()
     var watches: WatchChecker
     @exclusivity(unchecked) var lives = LifeChecker()
+    @exclusivity(unchecked) var trees = TreeChecker()
     @exclusivity(unchecked) var transactions = TransactionChecker()
     @exclusivity(unchecked) var restores = RestoreChecker()
     @exclusivity(unchecked) var upkeep = UpkeepChecker()

@@ -37,6 +37,7 @@ enum ConditionsMaker {
             // Several nodes fail at once, so their lost disks could take all copies of a state.
             if Profile.defaults.base(of: seed) == .defaults { conditions.hubs.losesDisks = false }
         }
+        if profile == .trees { allowTrees(&conditions) }
         if profile == .differences {
             conditions.hubs.hasLargeStates = true
             conditions.hubs.setup.allowsTransactions = seed % 3 == 1
@@ -129,6 +130,21 @@ enum ConditionsMaker {
         case 1 where conditions.hasSystemState: drawStops(&conditions, &chance)
         default: break
         }
+    }
+
+    /// Leaves out what trees refuse, and what lets a process end without a stop or outlive one.
+    private static func allowTrees(_ conditions: inout Conditions) {
+        conditions.wallSpread = 50
+        conditions.hubs.hasTrees = true
+        conditions.hubs.clients = 1
+        conditions.hubs.hubs = 1
+        conditions.hubs.pace = .milliseconds(300)
+        if conditions.hubs.copies > 1, conditions.hubs.store == .none { conditions.hubs.store = .shared }
+        conditions.hubs.copies = 1
+        conditions.hubs.areStoresFaulty = false
+        conditions.hubs.setup.formerMembersTime = .seconds(8)
+        conditions.hubs.setup.stopRetention = Limits.tombstoneLifetime
+        conditions.hubs.limits.registry.tombstones = Limits.tombstones
     }
 
     /// Adds stops, and at times keeps so few idempotency keys that they are soon forgotten.

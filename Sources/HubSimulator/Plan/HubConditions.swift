@@ -55,6 +55,7 @@ package struct HubConditions: Hashable, Sendable {
     /// Whether there are jobs, histories and distant timers, and nodes delete what is no longer needed of those.
     package var hasUpkeep = false
     package var hasEntities = false
+    package var hasTrees = false
     /// The expiry of the entities that have one.
     package var expiry: Duration?
     /// Whether states that have diverged are merged rather than set aside.

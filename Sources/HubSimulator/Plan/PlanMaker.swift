@@ -70,8 +70,7 @@ package struct PlanMaker {
             case .defaults: [.isolation, .halves, .pause, .crashTogether, .coldStart, .leave, .dwindle, .dwindle]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
             case .overlaps, .recommended, .majority, .activities, .watches, .overload, .erasures, .releases,
-                .transactions,
-                .transactionsInLoadSpikes, .upkeep, .differences:
+                .transactions, .transactionsInLoadSpikes, .upkeep, .differences, .trees:
                 []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]

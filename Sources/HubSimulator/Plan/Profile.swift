@@ -73,6 +73,9 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// As `recommended` for odd seeds and as `records` for even ones. Processes watch others, which are stopped, give up
     /// and are started again.
     case watches
+    /// As `partitions`, `churn`, `lossy`, `pausing`, `quorums`, `moves`, `stores` or `splits`, without replicas. Callers
+    /// also start, change, move and stop trees of processes.
+    case trees
 
     /// The profile that supplies the faults and checks for this seed. Some profiles only add features to another.
     func base(of seed: UInt64) -> Profile {
@@ -82,6 +85,7 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
         case .activities: seed.isMultiple(of: 2) ? .stops : .recommended
         case .watches: seed.isMultiple(of: 2) ? .records : .recommended
         case .defaults: [.stores, .defaults, .splits, .defaults, .records, .defaults][Int(seed % 6)]
+        case .trees: [.partitions, .churn, .lossy, .pausing, .quorums, .moves, .stores, .splits][Int(seed % 8)]
         default: self
         }
     }

@@ -139,7 +139,7 @@ extension ChildFault {
         switch self {
         case .alreadyStarted: .alreadyStarted
         case .duplicate: .duplicate
-        case .unknown: .unknown
+        case .unknown, .unknownParent: .unknown
         case .startFailed: .startFailed
         case .tooManyHops: .tooManyHops
         case .deadlinePassed: .deadlinePassed

@@ -31,8 +31,9 @@ struct HubInspection {
         }
     }
 
-    /// Whether the child's last operation is old enough to have settled.
+    /// Whether the last operation on the child and its ancestors is old enough to have settled.
     private func isQuiet(_ child: ChildID) -> Bool {
+        guard hubs.trees.parent(of: child).map(isQuiet) != false else { return false }
         guard let entry = hubs.desiredEntries[HubChild(hub: id, child: child)] else { return true }
         return entry.pending == 0 && entry.touched <= world.now - bounds.hubs
     }
@@ -55,7 +56,9 @@ struct HubInspection {
                 continue
             }
             guard let desiredEntry = checkDesiredEntry(child) else { return }
-            if allHaveQuorum, !hubs.isMoving(child, of: id) { checkRunning(child, desiredEntry) }
+            guard allHaveQuorum, !hubs.isMoving(child, of: id) else { continue }
+            if desiredEntry?.desired == .running, hubs.trees.hasParent(child), !checkAncestors(of: child) { continue }
+            checkRunning(child, desiredEntry)
         }
     }
 
@@ -209,6 +212,21 @@ struct HubInspection {
         all.contains { certain.bootNumbers.contains($0.bootNumber) }
     }
 
+    /// Checks a child that should run: no ancestor was stopped, and it runs on the node of its root.
+    ///
+    /// - Returns: `false` if the child may wait, because the start of an ancestor was lost with its nodes.
+    private func checkAncestors(of child: ChildID) -> Bool {
+        guard let hub = serving.first else { return false }
+        let root = hubs.trees.checkAncestors(of: child, on: hub)
+        guard let root, let host = all.first(where: { $0.open[root] != nil }), isSettled(host),
+            host.machine.home(of: root) == host.name,
+            let other = all.first(where: { $0.open[child] != nil }), other !== host, isSettled(other),
+            other.machine.home(of: child) != nil
+        else { return root != nil }
+        other.complain(.trees, "\(child) runs here, and its root \(root) on \(host.name)")
+        return true
+    }
+
     // MARK: - What runs
 
     private func checkRunning(_ child: ChildID, _ desiredEntry: Known?) {
@@ -270,11 +288,13 @@ struct HubInspection {
     /// S11: the child runs where its host thinks it belongs. The end of damping can start moves long after the last
     /// fault.
     private func checkPlace(_ child: ChildID, _ host: HostedHub) {
-        guard host.settings.parallelMoves >= 64,
-            host.viewChangedAt <= world.now - (bounds.hubs - bounds.agreement)
-        else { return }
-        guard let owner = host.machine.home(of: child), owner != host.name else { return }
+        guard isSettled(host), let owner = host.machine.home(of: child), owner != host.name else { return }
         host.complain(.orphan, "\(child) runs here and belongs to \(owner) (S11)")
+    }
+
+    /// Whether the node has had time to move its children since its view changed.
+    private func isSettled(_ host: HostedHub) -> Bool {
+        host.settings.parallelMoves >= 64 && host.viewChangedAt <= world.now - (bounds.hubs - bounds.agreement)
     }
 
     /// S12: lookups return the actual hosts.

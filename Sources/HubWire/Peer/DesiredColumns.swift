@@ -73,7 +73,7 @@ extension ByteWriter {
             writer.prefixed(child.arguments)
         }
         try column(children) { writer, child throws(WireFault) in
-            if !child.metadata.isEmpty { try writer.metadata(child.metadata) }
+            if !child.metadata.isEmpty || child.link != nil { try writer.metadata(child.metadata.adding(child.link)) }
             if !child.tags.isEmpty { try writer.tags(child.tags) }
             if child.shutdown != Limits.childShutdown {
                 writer.varint(UInt64(max(0, child.shutdown.wholeNanoseconds)))
@@ -217,7 +217,10 @@ struct ChildColumns {
         var child = Child(
             id: id, kind: kinds[Int(kind)],
             arguments: Array(try arguments.prefixed(limit: Limits.childArgumentBytes)), restart: traits.restart)
-        if traits.contains(.hasMetadata) { child.metadata = try others.metadata() }
+        if traits.contains(.hasMetadata) {
+            child.metadata = try others.metadata()
+            child.link = child.metadata.removeLink()
+        }
         if traits.contains(.hasTags) { child.tags = try others.tags() }
         if traits.contains(.hasShutdown) { child.shutdown = .nanoseconds(Int64(clamping: try others.varint())) }
         return child
@@ -247,7 +250,7 @@ struct DesiredTraits: OptionSet {
     init(_ child: Child) {
         // The second and third bit are the restart policy.
         var traits = DesiredTraits(rawValue: 1 | child.restart.rawValue << 1)
-        if !child.metadata.isEmpty { traits.insert(.hasMetadata) }
+        if !child.metadata.isEmpty || child.link != nil { traits.insert(.hasMetadata) }
         if !child.tags.isEmpty { traits.insert(.hasTags) }
         if child.shutdown != Limits.childShutdown { traits.insert(.hasShutdown) }
         self = traits

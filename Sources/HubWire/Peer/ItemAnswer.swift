@@ -106,6 +106,7 @@ private enum FaultTag: UInt8 {
     case leaving = 11
     case overloaded = 12
     case refused = 13
+    case unknownParent = 14
 }
 
 extension ChildFault {
@@ -129,6 +130,9 @@ extension ChildFault {
         case .partitioned: writer.u8(FaultTag.partitioned.rawValue)
         case .leaving: writer.u8(FaultTag.leaving.rawValue)
         case .overloaded: writer.u8(FaultTag.overloaded.rawValue)
+        case .unknownParent(let parent):
+            writer.u8(FaultTag.unknownParent.rawValue)
+            try writer.name(parent)
         case .refused(let text):
             writer.u8(FaultTag.refused.rawValue)
             writer.text(text, cutTo: Limits.errorTextBytes)
@@ -153,6 +157,7 @@ extension ChildFault {
         case .partitioned: self = .partitioned
         case .leaving: self = .leaving
         case .overloaded: self = .overloaded
+        case .unknownParent: self = .unknownParent(try reader.name())
         case .refused: self = .refused(try reader.text(limit: Limits.errorTextBytes))
         case nil: return nil
         }

@@ -195,7 +195,7 @@ extension Summary {
             writer.varint(round)
             writer.stamp(horizon)
             // Two bits are retired. Every release sets them, so they can get no new meaning.
-            let flags = [isReady, relaysChanges, true, true, hasHashRange]
+            let flags = [isReady, relaysChanges, true, true, hasHashRange, knowsParents]
             // The first flag becomes the lowest bit.
             writer.u8(flags.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
             writer.u64(digest)
@@ -222,6 +222,7 @@ extension Summary {
             round: round, horizon: horizon, isReady: flags & 1 != 0, relaysChanges: flags & 2 != 0, digest: digest,
             slices: slices)
         hasHashRange = flags & 16 != 0
+        knowsParents = flags & 32 != 0
     }
 }
 

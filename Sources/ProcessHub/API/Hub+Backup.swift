@@ -97,6 +97,11 @@ private struct OwnHub: BackupSite {
         try await hub.runtime.restorer.existing(among: ids)
     }
 
+    func children(of parents: [ChildID], in _: HubID) async throws -> [ChildID] {
+        try await hub.runtime.whenInformed()
+        return hub.runtime.descendants(of: parents).first?.sorted() ?? []
+    }
+
     func pauseDeliveries(_ step: PauseStep, of _: HubID, for backup: UInt64) async throws {
         try await hub.runtime.backups.pauseDeliveries(step, for: backup)
     }

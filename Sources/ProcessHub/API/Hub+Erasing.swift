@@ -11,7 +11,7 @@ extension Hub {
     /// Stops a process and deletes its data, also what a stop leaves behind. See <doc:ErasingData>.
     ///
     /// The process may run, sleep, have stopped or never have existed. Its sends are delivered or given up first. Its id
-    /// and the digests of its idempotency keys stay, so a repeated key runs nothing.
+    /// and the digests of its idempotency keys stay, so a repeated key runs nothing. Its descendants are erased too.
     ///
     /// - Parameters:
     ///   - id: the process to erase.
@@ -32,9 +32,36 @@ extension Hub {
         // Any id may be that of a plain process that is gone, so check only those that cannot be or hardly are.
         let hasOnlyEntities = runtime.kinds.allSatisfy { $0.isSystem || node.calls.kinds.plan(of: $0)?.entity != nil }
         if hasOnlyEntities || entityKind(resembling: id) != nil { try await checkKind(ofErased: id) }
-        var machine = ErasureMachine(id, by: end)
-        machine.cancelsActivities = cancellingActivities
-        try await run(&machine)
+        // The parent comes last, so that a repeat of a failed erasure still finds the remaining descendants.
+        let generations = runtime.descendants(of: [id])
+        for child in [id] + generations.joined() { try checkMayErase(child) }
+        for generation in generations.reversed() { try await erase(generation, by: end, cancellingActivities) }
+        let startedMeanwhile = Array(runtime.descendants(of: [id]).joined())
+        try await erase([id], by: end, cancellingActivities)
+        try await erase(startedMeanwhile, by: end, cancellingActivities)
+    }
+
+    private func erase(_ ids: [ChildID], by end: Instant, _ cancelsActivities: Bool) async throws(HubError) {
+        @Sendable func erase(_ id: ChildID) async throws(HubError) {
+            var machine = ErasureMachine(id, by: end)
+            machine.cancelsActivities = cancelsActivities
+            try await run(&machine)
+        }
+        guard ids.count > 1 else {
+            for id in ids { try await erase(id) }
+            return
+        }
+        do {
+            let (_, failed) = try await each(ids, atOnce: BulkLimits.concurrency.erasures) {
+                try await erase($0)
+                return true
+            }
+            if let first = failed.first { throw first.error }
+        } catch {
+            var error = error as? HubError ?? HubError(.cancelled, "\(error)", outcome: .unknown)
+            error.outcome = .unknown  // Others may have been erased.
+            throw error
+        }
     }
 
     func run(_ machine: inout ErasureMachine) async throws(HubError) {

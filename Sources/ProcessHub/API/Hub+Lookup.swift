@@ -46,6 +46,12 @@ extension Hub {
         asShown(node.calls.table.registryEntries(of: id, tagged: tag))
     }
 
+    /// Those of ``knownChildren()`` that were started with this parent, unordered. The cost is proportional to their
+    /// number.
+    public func knownChildren(of parent: ChildID) -> [RegistryEntry] {
+        asShown(node.calls.table.registryEntries(of: id, under: parent))
+    }
+
     /// Those of ``knownChildren()`` whose metadata contains all of these values, such as `["region": "eu"]`.
     ///
     /// The cost is proportional to the number of children that have metadata or tags.
@@ -57,7 +63,11 @@ extension Hub {
     /// `hub.specification(of: "cart-17")?.arguments(of: Cart.self)` decodes the original arguments.
     ///
     /// This queries the hub's state machine instead of the lookup table. For many children, use ``knownChildren()``.
-    public func specification(of id: ChildID) -> Child? { runtime.child(id) }
+    public func specification(of id: ChildID) -> Child? {
+        var child = runtime.child(id)
+        child?.link?.start = .zero  // So that it equals the child that was started.
+        return child
+    }
 
     /// Whether this node's children are being redistributed because a member joined or left. This blocks no operation.
     /// ``HookKey/lockChanged`` reports each change.

@@ -24,10 +24,11 @@ extension Hub {
     ///   others.
     @discardableResult
     public func start<P: HubProcess>(
-        _ type: P.Type, id: ChildID, _ arguments: P.Arguments, metadata: [String: MetadataValue] = [:],
+        _ type: P.Type, id: ChildID, _ arguments: P.Arguments, parent: ChildID? = nil,
+        metadata: [String: MetadataValue] = [:],
         tags: Set<String> = [], restart: RestartPolicy = .permanent, options: StartOptions = StartOptions()
     ) async throws(HubError) -> P {
-        let child = Child(type, id: id, arguments, metadata: metadata, tags: tags, restart: restart)
+        let child = Child(type, id: id, arguments, parent: parent, metadata: metadata, tags: tags, restart: restart)
         let tracker = runtime.start([child], options)
         _ = try await outcome(of: tracker).started(resolver).get()
         return try process(id, as: type)
@@ -36,11 +37,13 @@ extension Hub {
     /// Starts one child that needs no arguments and waits until it runs. See the form with arguments.
     @discardableResult
     public func start<P: HubProcess>(
-        _ type: P.Type, id: ChildID, metadata: [String: MetadataValue] = [:], tags: Set<String> = [],
+        _ type: P.Type, id: ChildID, parent: ChildID? = nil, metadata: [String: MetadataValue] = [:],
+        tags: Set<String> = [],
         restart: RestartPolicy = .permanent, options: StartOptions = StartOptions()
     ) async throws(HubError) -> P where P.Arguments == NoArguments {
         try await start(
-            type, id: id, NoArguments(), metadata: metadata, tags: tags, restart: restart, options: options)
+            type, id: id, NoArguments(), parent: parent, metadata: metadata, tags: tags, restart: restart,
+            options: options)
     }
 
     /// Starts any number of children and returns immediately.
@@ -54,7 +57,7 @@ extension Hub {
         StartOperation(tracker: runtime.start(children, options), hub: self)
     }
 
-    /// Stops one child and waits until it is stopped.
+    /// Stops one child and its descendants, and waits until they are stopped.
     ///
     /// The instance ends wherever it runs, and only a new start brings the child back. Cancelling the task cancels
     /// neither the wait nor the stop. A process may stop itself: this method returns, and the process ends after the

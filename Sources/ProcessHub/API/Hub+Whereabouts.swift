@@ -51,4 +51,12 @@ extension Hub {
     package func home(of id: ChildID) -> NodeName? { runtime.home(of: id) }
 
     package var isHashed: Bool { runtime.isHashed }
+
+    /// The root that places a child; `nil` if the child has no parent, or while a member runs 1.6.
+    package func root(of id: ChildID) -> ChildID? {
+        runtime.driver.inspect { $0.placesByRoots ? $0.registry.ancestors(of: id).last : nil }
+    }
+
+    /// What keeps a child from running beside its root, in words that follow "waits for".
+    package func awaitedForRoot(by id: ChildID) -> String? { runtime.driver.inspect { $0.awaitedForRoot(by: id) } }
 }

@@ -16,6 +16,8 @@ package protocol BackupSite: Sendable {
     /// Reads the next page of the hub's processes, in the order of their ids.
     func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage
     func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID]
+    /// The processes that have one of these as their parent.
+    func children(of parents: [ChildID], in hub: HubID) async throws -> [ChildID]
     /// Begins, renews or ends the pause of deliveries for the backup with this id.
     func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws
     func allowsTransactions(_ hub: HubID) async throws -> Bool

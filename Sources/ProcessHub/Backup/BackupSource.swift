@@ -113,7 +113,7 @@ extension BackupSource {
     /// The process as a backup would contain it now; empty if a backup would leave it out.
     private func backedUp(_ id: ChildID) async throws -> [UInt8] {
         let copy = try await storedCopy(of: id)
-        guard let child = (isKnown(id) ? child(id) : nil) ?? copy?.child, child.isBackedUp else { return [] }
+        guard let child = (isKnown(id) ? child(id) : nil) ?? copy?.child, isBackedUp(child) else { return [] }
         return try BackupEntry.batches(of: [BackupEntry(child, copy)]).first ?? []
     }
 

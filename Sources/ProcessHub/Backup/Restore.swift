@@ -45,8 +45,8 @@ final class Restore {
     /// How many restored entities have expired since the backup.
     private var expiredCount = 0
     private var fraction = 0.0
-    /// The hubs with restored processes that never sleep, and so must be started.
-    private var starting: Set<HubID> = []
+    /// The restored processes that never sleep, and so must be started.
+    private var trees: [HubID: RestoredTrees] = [:]
     private var hasDormant = false
     private let id = UInt64.random(in: 1 ... .max)
     private var closed: [HubID: Closing] = [:]
@@ -119,7 +119,7 @@ final class Restore {
             for entry in entries {
                 try ChildRules.check(entry.child)
                 if kinds[name]?[entry.child.kind] == nil { kinds[name, default: [:]][entry.child.kind] = entry.head }
-                if entry.child.idle == nil { starting.insert(name) }
+                if entry.child.idle == nil { trees[name, default: RestoredTrees()].add(entry.child) }
                 if entry.wakesByItself { hasDormant = true }
                 missing.remove(entry.child.id)
                 sends.add(outbox: entry.copy.state.outbox)
@@ -136,12 +136,40 @@ final class Restore {
         // Also fails for a hub that is missing or has no store.
         for (name, examples) in kinds.sorted(by: { $0.key < $1.key }) {
             try await take(.check, examples.values.sorted { $0.child.id < $1.child.id }, in: name)
+            if let trees = trees[name] { try await check(trees, in: name) }
             if wanted != nil || options.existing == .keep, !options.force, try await site.allowsTransactions(name) {
                 let why = "hub \(name) has transactions, and to restore only some of its entities can leave half of one"
                 throw HubError(.refused, why + ": restore all, or check and then force it", outcome: .notExecuted)
             }
         }
         return options.removesOthers ? sends.wholeHubs.sorted() : kinds.keys.sorted()
+    }
+
+    /// Refuses a chosen child that would have no parent, and a parent whose stop would erase children for good.
+    private func check(_ trees: RestoredTrees, in hub: HubID) async throws {
+        if wanted != nil, case let parents = trees.otherParents,
+            let missing = Set(parents).subtracting(try await find(parents, in: hub)).min()
+        {
+            let why = "the parent \(missing) of a chosen process does not exist: restore it too, or start it first"
+            throw HubError(.refused, why, outcome: .notExecuted)
+        }
+        guard options.existing == .overwrite, !options.removesOthers, !options.force else { return }
+        for ids in pages(of: trees.ids) {
+            guard let child = try await site.children(of: ids, in: hub).first(where: { !trees.contains($0) }) else {
+                continue
+            }
+            let why = "to overwrite the parent of \(child) would stop that child, which the restore does not bring back"
+            throw HubError(.refused, why + ": restore or stop it too, or force it", outcome: .notExecuted)
+        }
+    }
+
+    /// Records one generation after the other, because a child's entry names the start of its parent.
+    private func recordParentsFirst() async throws {
+        for depth in 0...(trees.values.map(\.depth).max() ?? 0) {
+            try await pass(0.8...0.9) { hub, entries in
+                try await take(.record, entries.filter { trees[hub]?.depth(of: $0.child.id) == depth }, in: hub)
+            }
+        }
     }
 
     /// Performs one step in all hubs, and returns the result that the machine needs to choose the next.
@@ -173,8 +201,7 @@ final class Restore {
         case .save:
             try await passOverStopped { try await take(.stop, $1, in: $0) }
             try await saveAll()
-        case .record where !starting.isEmpty:
-            try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
+        case .record where !trees.isEmpty: try await recordParentsFirst()
         case .release where hasDormant:
             try await pass(0.9...1) { try await take(.release, $1.filter(\.wakesByItself), in: $0) }
         case .open: for name in hubs { try await site.open(name, after: id) }
@@ -216,10 +243,12 @@ final class Restore {
 
     private func find(_ ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
         var found: [ChildID] = []
-        for first in stride(from: 0, to: ids.count, by: Limits.storePage) {
-            found += try await site.existing(among: Array(ids[first...].prefix(Limits.storePage)), in: hub)
-        }
+        for page in pages(of: ids) { found += try await site.existing(among: page, in: hub) }
         return found
+    }
+
+    private func pages(of ids: [ChildID]) -> [[ChildID]] {
+        stride(from: 0, to: ids.count, by: Limits.storePage).map { Array(ids[$0...].prefix(Limits.storePage)) }
     }
 
     /// Shows `sends` the current states of the receivers that are in the file but are not overwritten, because an

@@ -42,9 +42,14 @@ struct Restorer: HubPart {
 
     /// The children among `ids` that the shared store's registry entries say should run.
     private func recorded(among ids: [ChildID]) async throws(HubError) -> [ChildID: Child] {
-        guard let storage, storage.isShared else { return [:] }
+        storage?.isShared == true ? listing.running(in: try await records(of: ids)) : [:]
+    }
+
+    /// The registry entries of these ids in this node's store.
+    private func records(of ids: [ChildID]) async throws(HubError) -> [StoredRecord] {
+        let storage = try ownStorage
         do {
-            return listing.running(in: try await storage.reader.read(ids.map { storage.key(.child($0)) }))
+            return try await storage.reader.read(ids.map { storage.key(.child($0)) })
         } catch {
             throw HubError(.notStored, "the store cannot be read: \(error)", outcome: .notExecuted)
         }
@@ -239,6 +244,24 @@ struct Restorer: HubPart {
         return homes.map { $0.isEmpty ? [calls.name] : $0 }
     }
 
+    /// Links restored children to the current starts of their parents. A parent that this restore has recorded is only
+    /// in the store so far.
+    private func linkedToParents(_ children: [Child]) async throws(HubError) -> [Child] {
+        let parents = Set(children.compactMap(\.parent)).sorted()
+        if parents.isEmpty { return children }
+        let known = driver.inspect { machine in
+            parents.compactMap { machine.registry.peek($0).flatMap(machine.registry.desiredEntry(of:)) }
+        }
+        let entries = try await known + records(of: parents).compactMap { try? StoredForm.desiredEntry(from: $0.value) }
+        let newest = Dictionary(entries.map { ($0.id, $0) }) { $0.version > $1.version ? $0 : $1 }
+        return children.map { child in
+            guard let parent = child.parent.flatMap({ newest[$0] }), parent.isRunning else { return child }
+            var child = child
+            child.link = ParentLink(to: parent.id, start: parent.since)
+            return child
+        }
+    }
+
     /// Writes the registry entries of children that never sleep to the stores. ``startRestored()`` starts them later.
     private func record(_ entries: [BackupEntry], _ policy: RestoreOptions.Existing) async throws(HubError) {
         let ids = entries.map(\.child.id)
@@ -246,8 +269,7 @@ struct Restorer: HubPart {
         let recorded = try await recorded(among: ids)
         var records: [StoredState] = []
         observeStops()
-        for entry in entries {
-            var child = entry.child
+        for (entry, var child) in zip(entries, try await linkedToParents(entries.map(\.child))) {
             let isTaken = exists(child.id, heads[child.id]) || (recorded[child.id] != nil && policy != .overwrite)
             guard !isTaken, !entry.copy.hasState || heads[child.id]?.winner != nil else {
                 if policy == .keep { continue }

@@ -5,13 +5,16 @@ internal import HubCore
 // Lets operations that wait for an instance to end, such as a stop, detect that they are called from inside that
 // instance.
 extension CallServer {
+    /// Whether the calling code belongs to a process, or runs for a call that a process waits for.
+    var isInsideProcess: Bool { Placement.current?.process != nil || !CallFrame.current.chain.isEmpty }
+
     /// The instances among `children` that cannot end until the calling code returns, so that the caller would deadlock
     /// if it waited for their end. Either the caller is their initializer, `run()` or `terminate`, or one of their
     /// turns is waiting for it.
     func occupied(among children: [ChildID], of hub: HubID) -> [Instance] {
+        guard isInsideProcess else { return [] }
         let process = Placement.current?.process
         let chain = CallFrame.current.chain
-        if process == nil, chain.isEmpty { return [] }
         return children.compactMap { child -> Instance? in
             let id = ProcessID(hub: hub, child: child)
             if let process, process.id == id { return process }

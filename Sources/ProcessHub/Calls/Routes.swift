@@ -11,7 +11,7 @@ extension CallSender {
             let id = ProcessID(hub: hub, child: row.child)
             table.publish(
                 row.content, of: id, isComing: row.isComing, failures: row.failures, failedOn: row.failedOn,
-                isUnregistered: row.isUnregistered)
+                isUnregistered: row.isUnregistered, parent: row.parent)
         }
         // Check after writing, so a call that starts waiting concurrently either sees the row or is notified.
         guard waiting.hasCallersOfProcesses else { return }

@@ -15,21 +15,23 @@ extension Child {
     ///   - type: the kind of process.
     ///   - id: unique in the hub; 1 to 255 UTF-8 bytes without control characters.
     ///   - arguments: passed to each instance's initializer; at most 512 KiB encoded.
+    ///   - parent: the process with which the child is stopped, and on whose node it runs. See <doc:Trees>.
     ///   - nodes: the preferred nodes, for distributions that use them, such as a guided one.
-    ///   - metadata: values returned by lookups; at most 4 KiB encoded.
+    ///   - metadata: values returned by lookups; at most 4 KiB encoded, or 3.5 KiB with a parent.
     ///   - tags: labels to find the child by; at most 16 of at most 64 bytes each.
     ///   - restart: when an instance that ended is started again.
     ///   - shutdown: the time an instance has to finish its turns and `run()`. `terminate` gets the same time again.
     ///   - revision: for a child declared in a configuration. Increase it whenever you change the declaration. The
     ///     highest revision on any member replaces the running one, which restarts the instance.
     public init<P: HubProcess>(
-        _ type: P.Type, id: ChildID, _ arguments: P.Arguments, on nodes: [NodeName] = [],
+        _ type: P.Type, id: ChildID, _ arguments: P.Arguments, parent: ChildID? = nil, on nodes: [NodeName] = [],
         metadata: [String: MetadataValue] = [:],
         tags: Set<String> = [], restart: RestartPolicy = .permanent, shutdown: Duration = Self.defaultShutdown,
         revision: Int = 0
     ) {
         self.init(
             id: id, kind: P.kind, metadata: metadata, tags: tags, restart: restart, shutdown: shutdown)
+        self.parent = parent
         self.nodes = nodes
         self.revision = revision
         do {
@@ -41,12 +43,13 @@ extension Child {
 
     /// A child of a process type that needs no arguments.
     public init<P: HubProcess>(
-        _ type: P.Type, id: ChildID, on nodes: [NodeName] = [], metadata: [String: MetadataValue] = [:],
+        _ type: P.Type, id: ChildID, parent: ChildID? = nil, on nodes: [NodeName] = [],
+        metadata: [String: MetadataValue] = [:],
         tags: Set<String> = [],
         restart: RestartPolicy = .permanent, shutdown: Duration = Self.defaultShutdown, revision: Int = 0
     ) where P.Arguments == NoArguments {
         self.init(
-            type, id: id, NoArguments(), on: nodes, metadata: metadata, tags: tags, restart: restart,
+            type, id: id, NoArguments(), parent: parent, on: nodes, metadata: metadata, tags: tags, restart: restart,
             shutdown: shutdown, revision: revision)
     }
 }

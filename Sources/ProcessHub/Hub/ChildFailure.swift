@@ -42,6 +42,9 @@ extension HubError {
             self.init(.alreadyStarted, "the request names \(child) twice", outcome: .notExecuted)
         case .unknown:
             self.init(.unknownProcess, "child \(child) does not exist", outcome: .notExecuted)
+        case .unknownParent(let parent):
+            let why = "its parent or ancestor \(parent) does not exist, or sleeps: start that first, without `idle`"
+            self.init(.unknownProcess, "\(child): \(why)", outcome: .notExecuted)
         case .startFailed(let fault, let node):
             self.init(fault, of: child, on: node)
         case .noOwner:

@@ -56,7 +56,7 @@ final class ProcessListing: HubPart {
             let stored = StoredCopies(states)
             let awake = (isKnown(id) ? child(id) : nil) ?? recorded[id]
             let child = awake ?? stored.winner?.child
-            if withStates, child?.isBackedUp == false { continue }
+            if withStates, child.map(isBackedUp) == false { continue }
             if withStates, stored.isUnreadable, child != nil || stored.mayBeAsleep {
                 listing.unreadable.append(id)
             } else if let child {

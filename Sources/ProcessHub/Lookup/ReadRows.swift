@@ -91,12 +91,15 @@ struct ReadRows {
         var tags: Set<String> = []
         var failures = 0
         var failedOn: FailedHost?
+        var parent: ChildID?
         static let nothing = About()
     }
 
+    /// A tag, or the id of a parent, whose children are indexed in the same way.
     private struct TagKey: Hashable {
         var hub: UInt16
         var tag: String
+        var isParent = false
     }
 
     /// The buckets. Each holds a slot, with 8 bits of its hash to skip most row comparisons. It uses linear probing,
@@ -188,6 +191,7 @@ extension ReadRows {
         if rows[Int(slot)].hasMore, let more = more[slot] {
             entry.metadata = more.about.metadata
             entry.tags = more.about.tags
+            entry.parent = more.about.parent
             entry.failures = more.about.failures
             entry.failedOn = more.about.failedOn
             entry.others = more.others.map(ChildHost.init)
@@ -231,9 +235,9 @@ extension ReadRows {
         }
     }
 
-    func list(_ hub: HubID, tagged tag: String, into entries: inout [RegistryEntry]) {
+    func list(_ hub: HubID, tagged tag: String, isParent: Bool = false, into entries: inout [RegistryEntry]) {
         guard !tagged.isEmpty, let hub = hubs.number(of: hub) else { return }
-        for slot in tagged[TagKey(hub: hub, tag: tag)] ?? [] {
+        for slot in tagged[TagKey(hub: hub, tag: tag, isParent: isParent)] ?? [] {
             if let entry = registryEntry(slot) { entries.append(entry) }
         }
     }
@@ -320,7 +324,9 @@ extension ReadRows {
 
     /// Stores a row's rarely used fields, and updates the tag index and the local instance.
     private mutating func keep(_ about: About, others: [Route], of slot: UInt32) {
-        if !rows[Int(slot)].hasMore, others.isEmpty, about.metadata.isEmpty, about.tags.isEmpty, about.failures == 0 {
+        if !rows[Int(slot)].hasMore, others.isEmpty, about.metadata.isEmpty, about.tags.isEmpty, about.failures == 0,
+            about.parent == nil
+        {
             return
         }
         let old = rows[Int(slot)].hasMore ? more[slot] : nil
@@ -331,6 +337,11 @@ extension ReadRows {
         if old?.about.tags ?? [] != about.tags {
             for tag in old?.about.tags ?? [] { untag(slot, TagKey(hub: hub, tag: tag)) }
             for tag in about.tags { tagged[TagKey(hub: hub, tag: tag), default: []].insert(slot) }
+        }
+        if old?.about.parent != about.parent {
+            func key(_ parent: ChildID) -> TagKey { TagKey(hub: hub, tag: parent.rawValue, isParent: true) }
+            if let parent = old?.about.parent { untag(slot, key(parent)) }
+            if let parent = about.parent { tagged[key(parent), default: []].insert(slot) }
         }
         let isMore = about != .nothing || !others.isEmpty
         rows[Int(slot)].hasMore = isMore

@@ -100,6 +100,14 @@ extension ReadTable {
         return all
     }
 
+    func registryEntries(of hub: HubID, under parent: ChildID) -> [RegistryEntry] {
+        var all: [RegistryEntry] = []
+        for shard in shards {
+            shard.rows.withLock { $0.list(hub, tagged: parent.rawValue, isParent: true, into: &all) }
+        }
+        return all.filter { $0.parent == parent }  // Ids are compared by their bytes, and strings are not.
+    }
+
     func registryEntries(of hub: HubID, with metadata: [String: MetadataValue]) -> [RegistryEntry] {
         var all: [RegistryEntry] = []
         for shard in shards { shard.rows.withLock { $0.list(hub, with: metadata, into: &all) } }
@@ -130,14 +138,15 @@ extension ReadTable {
     /// - Parameter isComing: whether the child has yet to start on its host.
     func publish(
         _ content: ReadRow.Content, of id: ProcessID, isComing: Bool = false, failures: Int = 0,
-        failedOn: FailedHost? = nil, isUnregistered: Bool = false
+        failedOn: FailedHost? = nil, isUnregistered: Bool = false, parent: ChildID? = nil
     ) {
         write(id) { rows, hash in
             switch content {
             case .gone: rows.forget(id, hash)
             case .desired(let kind, let metadata, let tags, let hosts):
                 let whereabouts = ReadRows.Whereabouts(hosts: hosts, isComing: isComing, isUnregistered: isUnregistered)
-                let about = ReadRows.About(metadata: metadata, tags: tags, failures: failures, failedOn: failedOn)
+                let about = ReadRows.About(
+                    metadata: metadata, tags: tags, failures: failures, failedOn: failedOn, parent: parent)
                 rows.setDesired(id, hash, kind, whereabouts, about)
             }
         }

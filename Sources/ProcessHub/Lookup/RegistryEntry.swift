@@ -8,6 +8,8 @@ public struct RegistryEntry: Hashable, Sendable {
     public let id: ChildID
     /// The name of the child's process type, which this node need not have registered.
     public let kind: ProcessKind
+    /// The process with which this child is stopped, if it was started with one.
+    public internal(set) var parent: ChildID?
     /// The host that receives calls; `nil` while the child is starting, moving, restarting or quarantined.
     public internal(set) var host: ChildHost?
     /// Why the child does not run, if it or its kind keeps trapping.

@@ -29,12 +29,35 @@ enum ChildRules {
             throw HubError(.invalidConfiguration, "\(child.id): the revision is negative", outcome: .notExecuted)
         }
         try check(metadata: child.metadata, of: child.id)
+        try checkParent(of: child)
         try check(tags: child.tags, of: child.id)
         for node in child.nodes { try node.validate() }
     }
 
+    /// - Parameter nodes: those that the start's options name for the child.
+    static func checkParent(of child: Child, on nodes: [NodeName] = []) throws(HubError) {
+        guard let parent = child.parent else { return }
+        try parent.validate()
+        func refusal(_ why: String) -> HubError {
+            HubError(.invalidConfiguration, "\(child.id): \(why)", outcome: .notExecuted)
+        }
+        if parent == child.id || parent.isSystem { throw refusal("\(parent) cannot be its parent") }
+        if child.idle != nil { throw refusal("a child with a parent cannot sleep: remove `idle`") }
+        guard child.nodes.isEmpty, nodes.isEmpty else {
+            throw refusal("a child runs on the node of its parent: name the nodes for its root instead")
+        }
+        if case let bytes = child.metadata.packedBytes, bytes > Limits.metadataBytesWithParent {
+            throw tooLarge(child.id, "it has a parent, and metadata of \(bytes) bytes", Limits.metadataBytesWithParent)
+        }
+    }
+
     static func check(metadata: [String: MetadataValue], of id: ChildID) throws(HubError) {
         if metadata.isEmpty { return }
+        let prefix = type(of: metadata).reservedPrefix
+        guard !metadata.keys.contains(where: { $0.utf8.starts(with: prefix.utf8) }) else {
+            let why = "metadata keys that begin with \(prefix) are the library's"
+            throw HubError(.invalidName, "\(id): \(why)", outcome: .notExecuted)
+        }
         guard metadata.values.allSatisfy({ $0.isFlat(within: Limits.metadataDepth) }) else {
             throw HubError(
                 .tooLarge, "\(id): metadata is nested deeper than \(Limits.metadataDepth)", outcome: .notExecuted)

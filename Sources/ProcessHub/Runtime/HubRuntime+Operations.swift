@@ -42,6 +42,9 @@ extension HubRuntime {
         for index in children.indices {
             do throws(HubError) {
                 try ChildRules.check(children[index])
+                if let nodes = options.nodes[children[index].id] {
+                    try ChildRules.checkParent(of: children[index], on: nodes)
+                }
                 if mayHaveSeveralActive, storage == nil { try checkReplicas(of: children[index]) }
                 // While a restore opens, the machine holds back every start but a wake.
                 let phase = status.phase == .open ? .open : status.phase(of: children[index].id)
@@ -94,6 +97,7 @@ extension HubRuntime {
         }
         let tracker = OperationTracker(ids, refusing: refused)
         allowOwnStops(accepted, before: tracker)
+        allowStopsByDescendants(of: accepted, before: tracker)
         var options = options
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
         if calls.kinds.keepHistory { options.origin = CallOrigin.current.text }

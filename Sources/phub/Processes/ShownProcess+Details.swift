@@ -12,6 +12,11 @@ extension ShownProcess {
         if let text = try? arguments.map(JSONEncoder.admin.encode) {
             lines.append("arguments: " + String(decoding: text, as: UTF8.self))
         }
+        if let parent { lines.append("parent: \(parent)") }
+        if let children, let childCount {
+            let more = childCount > children.count ? ", and \(childCount - children.count) more" : ""
+            lines.append("children: " + children.joined(separator: ", ") + more)
+        }
         if let replicas, replicas.count > 1 {
             lines.append("replicas: " + replicas.map { "\($0.node) (\($0.role))" }.joined(separator: ", "))
         }

@@ -48,6 +48,15 @@ final class RemoteHubs: BackupSite {
         return answer.ids.map { ChildID($0) }
     }
 
+    func children(of parents: [ChildID], in hub: HubID) async throws -> [ChildID] {
+        do {
+            let ids = JSONValue.array(parents.map { .string($0.rawValue) })
+            return (try await ask("children", of: hub, ["ids": ids]) as ExistingAnswer).ids.map { ChildID($0) }
+        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
+            return []  // The node runs 1.6, which knows no parents.
+        }
+    }
+
     func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws {
         let _: HoldAnswer = try await ask("hold", of: hub, ["step": .string(step.rawValue), "backup": json(backup)])
     }

@@ -38,6 +38,10 @@ struct WatchedSite: BackupSite {
         try await site.existing(among: ids, in: hub)
     }
 
+    func children(of parents: [ChildID], in hub: HubID) async throws -> [ChildID] {
+        try await site.children(of: parents, in: hub)
+    }
+
     func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws {
         try await site.pauseDeliveries(step, of: hub, for: backup)
     }

@@ -25,6 +25,8 @@ enum ClusterCases {
             },
             agree(10_000, nodes: 3), agree(10_000, nodes: 5),
             Case("kill -9 one of three, 10000", isOnce: true) { _ in try kill(10_000) },
+            Case("stop 10000", isOnce: true) { _ in try stop(10_000, underParent: false) },
+            Case("stop a parent of 10000", isOnce: true) { _ in try stop(10_000, underParent: true) },
             Case("idle child", isOnce: true) { _ in try idle(100_000) },
             Case("idle child elsewhere", isOnce: true) { _ in try elsewhere(100_000) },
         ]
@@ -82,6 +84,17 @@ enum ClusterCases {
         }
     }
 
+    private static func stop(_ count: Int, underParent: Bool) throws -> Sample {
+        let group = try Group(3)
+        group.warmUp(crowd(1_000))
+        let words = ["\(crowd(count).round)", "\(count)"]
+        _ = group.first.ask(underParent ? "fillTree" : "fill", words[0], words[1])
+        group.ask(group.members, ["await"] + words)
+        let start = Clocks.elapsed()
+        let end = withExtendedLifetime(group) { group.ask([group.first], [underParent ? "stopTree" : "stop"] + words) }
+        return [.p50: Double(end - start)]
+    }
+
     private static func kill(_ count: Int) throws -> Sample {
         let group = try Group(3)
         group.warmUp(crowd(1_000))
@@ -136,5 +149,6 @@ enum ClusterCases {
         Goal("agree 10000, 3 nodes", .p50, .reported),
         Goal("agree 10000, 5 nodes", .p50, .reported),
         Goal("kill -9 one of three, 10000", .p50, .atMost(750_000_000)),
+        Goal("stop a parent of 10000", .p50, .atMost(2), of: "stop 10000"),
     ]
 }

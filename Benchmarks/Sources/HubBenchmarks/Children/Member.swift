@@ -41,6 +41,8 @@ final class Member: Sendable {
             while hub.members.count != numbers[0] { try await Task.sleep(for: .milliseconds(5)) }
         case "fill": try await Crowd(round: numbers[0], count: numbers[1]).start(on: hub)
         case "stop": try await Crowd(round: numbers[0], count: numbers[1]).stop(on: hub)
+        case "fillTree": try await Crowd(round: numbers[0], count: numbers[1]).start(under: "parent", on: hub)
+        case "stopTree": try await hub.stop("parent", options: .init(deadline: .seconds(60)))
         case "trickle": try await Crowd(round: numbers[0], count: numbers[1]).start(on: hub, atOnce: 1_000)
         case "serve": _ = try await beside.start(Adder.self, id: "remote", .init())
         case "await": try await Crowd(round: numbers[0], count: numbers[1]).untilKnown(to: hub)

@@ -27,6 +27,13 @@ struct Crowd: Sendable {
         }
     }
 
+    /// Starts a parent, and the children under it.
+    func start(under parent: ChildID, on hub: Hub) async throws {
+        let children = (0..<count).map { Child(Adder.self, id: id($0), .init(start: $0), parent: parent) }
+        try await hub.start(Adder.self, id: parent, .init())
+        _ = try await hub.start(children, options: .init(deadline: .seconds(600))).result.get()
+    }
+
     /// Waits until the hub sees every child on a host other than `node`. Looks up each child about once, to keep the
     /// overhead low.
     func untilKnown(to hub: Hub, without node: NodeName? = nil) async throws {

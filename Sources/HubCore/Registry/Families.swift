@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The registry's index from parents to their children. A *family* is the children that name one parent.
+///
+/// A stopped child stays in its family until its instances and its own children have ended. So an empty family means
+/// that the whole tree below the parent is gone.
+struct Families: Equatable, Sendable {
+    private var families: [ChildID: Family] = [:]
+    private var members: [Slot: Member] = [:]
+    /// The families with children that are to be visited.
+    private var queue = ChunkedQueue<ChildID>()
+
+    private struct Family: Equatable, Sendable {
+        var children: [Slot] = []
+        /// The children before this position are to be visited, from the last to the first.
+        var unvisited = 0
+        var parent: ParentFacts?
+        var lastStop: Stop?
+    }
+
+    private struct Member: Equatable, Sendable {
+        let link: ParentLink
+        /// Its index in the family's `children`.
+        var position: Int
+    }
+
+    /// All that a child's fate and owner depend on in its parent's row.
+    struct ParentFacts: Equatable, Sendable {
+        let desired: Desired?
+        let since: Stamp
+        let isStopContested: Bool
+        let placedOn: [NodeName]
+        let owner: NodeName?
+    }
+
+    /// What the children need of their parent's tombstone.
+    struct Stop: Equatable, Sendable {
+        let since: Stamp
+        let operation: RequestID?
+    }
+
+    @inline(__always)
+    var isEmpty: Bool { members.isEmpty }
+    @inline(__always)
+    var hasUnvisited: Bool { queue.count > 0 }
+
+    @inline(__always)
+    func link(of child: Slot) -> ParentLink? { isEmpty ? nil : members[child]?.link }
+
+    func children(of parent: ChildID) -> [Slot] { families[parent]?.children ?? [] }
+
+    func lastStop(of parent: ChildID) -> Stop? { families[parent]?.lastStop }
+
+    /// Keeps a tombstone that the registry drops. Otherwise the children that are not stopped yet would stay for good.
+    mutating func remember(_ stop: Stop, of parent: ChildID) { families[parent]?.lastStop = stop }
+
+    mutating func add(_ child: Slot, _ link: ParentLink) {
+        members[child] = Member(link: link, position: families[link.parent]?.children.count ?? 0)
+        families[link.parent, default: Family()].children.append(child)
+    }
+
+    /// - Returns: the child's parent, if this was its last child.
+    mutating func remove(_ child: Slot) -> ChildID? {
+        guard let member = members.removeValue(forKey: child), case let parent = member.link.parent,
+            let last = families[parent]?.children.popLast()
+        else { return nil }
+        if last != child {
+            families[parent]?.children[member.position] = last
+            members[last]?.position = member.position
+        }
+        guard families[parent]?.children.isEmpty == true else { return nil }
+        families[parent] = nil
+        return parent
+    }
+
+    // MARK: Visiting
+
+    /// Has the parent's children visited, if the facts differ from the last ones.
+    mutating func see(_ facts: ParentFacts, of parent: ChildID) {
+        guard families[parent]?.parent != facts else { return }
+        families[parent]?.parent = facts
+        visitChildren(of: parent)
+    }
+
+    mutating func visitChildren(of parent: ChildID) {
+        guard let count = families[parent]?.children.count else { return }
+        if families[parent]?.unvisited == 0 { queue.append(parent) }
+        families[parent]?.unvisited = count
+    }
+
+    /// The next child to visit. A removal moves only the last child, and to an earlier position, so none is skipped.
+    mutating func nextToVisit() -> Slot? {
+        while let parent = queue.first {
+            let left = families[parent].map { min($0.unvisited, $0.children.count) } ?? 0
+            families[parent]?.unvisited = max(0, left - 1)
+            if left <= 1 { _ = queue.popFirst() }
+            if left > 0 { return families[parent]?.children[left - 1] }
+        }
+        return nil
+    }
+}
+
+extension Registry {
+    @inline(__always)
+    func hasChildren(_ slot: Slot) -> Bool { !families.isEmpty && !families.children(of: id(of: slot)).isEmpty }
+
+    /// The children of these parents that should run, then their children, and so on: one array for each generation.
+    package func descendants(of parents: [ChildID]) -> [[ChildID]] {
+        var generations: [[ChildID]] = []
+        while !families.isEmpty, generations.count < Limits.treeDepth {
+            let slots = (generations.last ?? parents).flatMap(families.children(of:))
+            if slots.isEmpty { break }
+            generations.append(slots.filter { desired(of: $0) == .running }.map(id(of:)))
+        }
+        return generations
+    }
+
+    /// The child's parent, that one's parent, and so on, as far as they are known.
+    package func ancestors(of child: ChildID) -> [ChildID] {
+        var ancestors: [ChildID] = []
+        while ancestors.count < Limits.treeDepth, let link = peek(ancestors.last ?? child).flatMap(families.link(of:)) {
+            ancestors.append(link.parent)
+        }
+        return ancestors
+    }
+
+    /// Enters a child into its parent's family, or with `nil` takes it out.
+    mutating func setLink(_ link: ParentLink?, of slot: Slot) {
+        guard link != families.link(of: slot) else { return }
+        // The stop of a parent waits for its last child.
+        if let parent = families.remove(slot).flatMap({ peek($0) }) { touch(parent) }
+        if let link { families.add(slot, link) }
+    }
+
+    /// Makes an entry that changes a running child keep that child's parent.
+    func keepLink(of slot: Slot, in entry: inout DesiredChild) {
+        guard case .running(var child, let placedOn) = entry.content, desired(of: slot) == .running,
+            entry.since == since(of: slot)
+        else { return }
+        child.link = families.link(of: slot)
+        entry.content = .running(child, placedOn: placedOn)
+    }
+
+    /// Takes a stopped child out of its family, once nothing is left of it or its descendants.
+    mutating func unlinkIfEnded(_ slot: Slot) {
+        guard desired(of: slot) != .running, desiredEntries[slot.index].firstCopy == .none,
+            desired(of: slot) == nil || !hasChildren(slot)
+        else {
+            return
+        }
+        setLink(nil, of: slot)
+    }
+
+    /// The row's tombstone, unless it has none or only sleeps.
+    func stop(of slot: Slot) -> Families.Stop? {
+        guard let reason = stopReason(of: slot), reason != .sleep else { return nil }
+        return Families.Stop(since: since(of: slot), operation: reason.operation)
+    }
+
+    /// Whether a member runs 1.6, which neither stops nor places children by their parents.
+    var hasMemberWithoutParents: Bool { peers.indices.contains { peers[$0].isMember && !peers[$0].knowsParents } }
+}

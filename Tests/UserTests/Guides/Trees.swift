@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubTesting
+import ProcessHub
+import Synchronization
+import TestSupport
+import Testing
+
+enum TreesGuide {
+    /// Devices that send one reading on each connection, and then keep it open.
+    final class Devices: Sendable {
+        let open = Mutex<[ChildID]>([])
+
+        func connect(to station: ChildID) async throws -> AsyncThrowingStream<Int, any Error> {
+            let (readings, device) = AsyncThrowingStream.makeStream(of: Int.self)
+            open.withLock { $0.append(station) }
+            device.onTermination = { _ in
+                self.open.withLock { if let index = $0.firstIndex(of: station) { $0.remove(at: index) } }
+            }
+            device.yield(5)
+            return readings
+        }
+    }
+
+    // Doc: Trees.md
+    /// Holds the connection to one device, and adds up its readings.
+    distributed actor Station: Handover {
+        struct Disconnected: Error {}
+
+        static var dependencies: [any Any.Type] { [Devices.self] }
+        private var total = 0
+
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        func run() async throws {
+            let readings = try await context.dependency(Devices.self).connect(to: context.id.child)
+            for try await reading in readings { total += reading }
+            throw Disconnected()
+        }
+
+        distributed func sum() -> Int { total }
+
+        func prepareHandoverState() -> Int { total }
+        func alterHandoverState(_ received: Int) { total = received }
+    }
+    // Doc: end
+
+    // Doc: Trees.md
+    distributed actor Site: HubProcess {
+        struct Arguments: Codable, Sendable { var stations: [String] }
+        private let stations: [String]
+
+        init(_ arguments: Arguments, actorSystem: HubActorSystem) {
+            self.actorSystem = actorSystem
+            stations = arguments.stations
+        }
+
+        func run() async throws {
+            let site = context.id.child
+            let children = stations.map { Child(Station.self, id: "\(site)/\($0)", parent: site) }
+            _ = try await context.hub.start(children, options: .init(existing: .keep)).result.get()
+        }
+    }
+    // Doc: end
+
+    static func start(in hub: Hub) async throws {
+        // Doc: Trees.md
+        try await hub.start(Site.self, id: "berlin", .init(stations: ["north", "south"]))
+        // Doc: end
+    }
+
+    static func moveAndStop(in hub: Hub) async throws -> [ChildID] {
+        // Doc: Trees.md
+        try await hub.move("berlin", to: "b")  // The stations follow, with their states.
+        let stations = hub.knownChildren(of: "berlin").map(\.id)
+        try await hub.stop("berlin")  // Returns once the stations have stopped too.
+        // Doc: end
+        return stations
+    }
+}
+
+@Suite("Guide to parents and monitors", .live)
+struct TreesGuideTests {
+    @Test("a site's stations connect on its node, and its stop closes their connections")
+    func site() async throws {
+        let devices = TreesGuide.Devices()
+        try await withTestCluster(nodes: 2) {
+            $0.processes = [TreesGuide.Site.self, TreesGuide.Station.self]
+            $0.dependencies[TreesGuide.Devices.self] = devices
+        } body: { cluster in
+            try await TreesGuide.start(in: cluster.hub)
+            try await eventually { cluster.hub.knownChildren(of: "berlin").count { $0.host != nil } == 2 }
+            let north = try cluster.hub.process("berlin/north", as: TreesGuide.Station.self)
+            try await eventually { try await north.sum() == 5 }
+            #expect(try cluster.host(of: "berlin/north") == cluster.host(of: "berlin"))
+            #expect(try await TreesGuide.moveAndStop(in: cluster.hub).sorted() == ["berlin/north", "berlin/south"])
+            #expect(devices.open.withLock { $0.isEmpty })
+        }
+    }
+}
