@@ -87,17 +87,12 @@ struct ReleaseShapes: HubPart {
     /// - Returns: the shapes of each member that has answered.
     private func shapes(of members: some Sequence<Member>, within time: Duration) async -> [Incarnation: [StoredState]]
     {
-        await withTaskGroup(of: (Incarnation, [StoredState]?).self) { group in
-            for member in members {
-                group.addTask {
-                    let answer = await calls.deadlines.within(time) {
-                        try await inquiries.ask(member.name, StoreInquiry(.shapes))
-                    }
-                    return (member.incarnation, try? answer?.get())
-                }
+        await members.concurrentMap { member in
+            let answer = await calls.deadlines.within(time) {
+                try await inquiries.ask(member.name, StoreInquiry(.shapes))
             }
-            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
-        }
+            return (member.incarnation, try? answer?.get())
+        }.reduce(into: [:]) { $0[$1.0] = $1.1 }
     }
 
     private func write(shapes: [StoredState]) async throws {

@@ -47,24 +47,18 @@ struct StoreInquiries: HubPart {
     var membersForJobs: [Member] { JobPlacement.members(members, leftOut: driver.inspect { $0.leftOutMembers }) }
 
     /// The members with their jobs, for ``JobPlacement``. A member that does not answer in time is left out.
-    func jobs(of members: [Member]) async -> [(member: Member, jobs: Set<String>)] {
-        await answers(of: members) { (member: $0, jobs: try await self.names(.jobs, on: $0.name)) }
-    }
+    func jobs(of members: [Member]) async -> [(member: Member, jobs: Set<String>)] { await names(.jobs, of: members) }
 
     /// The members with their backfills. A member that does not answer in time is left out.
     func backfills(of members: [Member]) async -> [(member: Member, backfills: Set<String>)] {
-        await answers(of: members) { (member: $0, backfills: try await self.names(.backfills, on: $0.name)) }
+        await names(.backfills, of: members)
     }
 
-    private func names(_ topic: StoreInquiry.Topic, on node: NodeName) async throws -> Set<String> {
-        Set(try await ask(node, StoreInquiry(topic)).map { DeclaredJob(row: $0).name })
-    }
-
-    private func answers<Answer: Sendable>(
-        of members: [Member], _ ask: @escaping @Sendable (Member) async throws -> Answer
-    ) async -> [Answer] {
+    private func names(_ topic: StoreInquiry.Topic, of members: [Member]) async -> [(Member, Set<String>)] {
         await members.concurrentMap { member in
-            try? await self.calls.deadlines.within(ObservationLimits.timeout) { try await ask(member) }?.get()
+            try? await calls.deadlines.within(ObservationLimits.timeout) {
+                (member, Set(try await ask(member.name, StoreInquiry(topic)).map { DeclaredJob(row: $0).name }))
+            }?.get()
         }.compactMap(\.self)
     }
 
@@ -74,7 +68,7 @@ struct StoreInquiries: HubPart {
     }
 
     /// - Returns: `nil` if the member's release does not know the topic.
-    func askIfKnown(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState]? {
+    private func askIfKnown(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState]? {
         if node == calls.name { return try await runtime.answer(question) }
         let bytes = try question.bytes()
         // An overloaded member drops the question, so it is sent up to twice.

@@ -155,13 +155,7 @@ final class HubRuntime: NodeComponent, HubPart, HubOperations {
                 watch: { [driver] in driver.postSoon(.watches(.changed($0))) },
                 replica: { child in handler.durability.driver.inspect { $0.replica(of: child)?.copy.state } },
                 handsOver: { [driver] child, target in driver.inspect { $0.handsOver(child, to: target) } },
-                members: { [weak self] in self?.members.map(\.name) ?? [] },
-                hosts: { [weak self] in self?.members.filter { $0.traits.weight > 0 }.map(\.name) ?? [] },
-                isMember: { [weak self] run in self?.members.contains { $0.incarnation == run } ?? true },
-                member: { [weak self] run in self?.members.first { $0.incarnation == run }?.name },
-                takesChildren: { [weak self] in
-                    self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
-                }, durability: handler.durability,
+                members: { [weak self] in self?.members ?? [] }, durability: handler.durability,
                 isInformed: { handler.isInformed.load(ordering: .acquiring) },
                 exemptFromBackup: { [weak self] in await self?.backups.exemptFromBackup($0) },
                 isDamaged: { [weak self] in await self?.listing.isDamaged($0) == true }))
@@ -205,21 +199,15 @@ extension HubRuntime {
     var recallFault: String? { recall?.fault }
     var hasBegun: Bool { state.withLock { $0.hasBegun } }
 
-    func prepareToJoin() async {
+    func prepareToJoin() async { await prepare(until: recall?.mayJoin) }
+    func prepare() async { await prepare(until: recall?.isPrepared) }
+
+    private func prepare(until latch: Latch?) async {
         recall?.start()
-        readTraps()
-        _ = await recall?.mayJoin.waitUnlessCancelled()
+        handler.traps.read { [driver] in driver.post($0) }
+        _ = await latch?.waitUnlessCancelled()
         if isPrepared { await handler.traps.untilRead() }
     }
-
-    func prepare() async {
-        recall?.start()
-        readTraps()
-        _ = await recall?.isPrepared.waitUnlessCancelled()
-        if isPrepared { await handler.traps.untilRead() }
-    }
-
-    private func readTraps() { handler.traps.read { [driver] in driver.post($0) } }
 
     func trapped(_ child: ChildID, _ kind: ProcessKind, in site: TrapSite) {
         driver.post(.traps(.trapped(child, kind, site)))
@@ -411,10 +399,7 @@ extension HubRuntime {
     }
 
     func announceShutdown(within time: Duration) async {
-        let isFirst = state.withLock { state in
-            defer { state.hasAnnouncedShutdown = true }
-            return !state.hasAnnouncedShutdown
-        }
+        let isFirst = state.withLock { !exchange(&$0.hasAnnouncedShutdown, with: true) }
         if isFirst { await hooks.announceShutdown(of: id, within: time) }
     }
 

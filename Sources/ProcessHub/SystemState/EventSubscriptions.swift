@@ -266,7 +266,7 @@ extension SystemStateDriver {
         switch action {
         case .follow(let follow, let node): send(.follow(subscription.child, follow), to: node)
         case .followEverywhere(let follow):
-            for node in callbacks?.members() ?? [] { send(.follow(subscription.child, follow), to: node) }
+            for node in members?.map(\.name) ?? [] { send(.follow(subscription.child, follow), to: node) }
         case .askCopies(let since):
             Task.detached { try? await self.askCopies(for: subscription, since: since) }
         case .lookUp(let request):

@@ -27,7 +27,7 @@ extension SystemStateDriver {
 
     var activityTerms: [MethodName: ActivityTerms] { activities.terms }
 
-    func isMember(_ incarnation: Incarnation) -> Bool { callbacks?.isMember(incarnation) ?? true }
+    func isMember(_ incarnation: Incarnation) -> Bool { members?.contains { $0.incarnation == incarnation } ?? true }
 
     /// Throws unless the activity type is registered with this hub.
     func checkIsRegistered(_ type: any Any.Type, named name: MethodName) throws(HubError) {
@@ -55,7 +55,8 @@ extension SystemStateDriver {
         for attempt in step.attempts { begin(attempt, as: code(attempt), of: holder, systemState) }
         for attempt in step.unbegun { giveBack(attempt, of: holder, systemState) }
         for stamp in step.cancelled {
-            if !cancel(attempt: stamp), let host = callbacks?.member(stamp.incarnation) {
+            if !cancel(attempt: stamp), let host = members?.first(where: { $0.incarnation == stamp.incarnation })?.name
+            {
                 send(.cancelAttempt(stamp), to: host)
             }
         }
@@ -115,7 +116,7 @@ extension SystemStateDriver {
     private func offerPermits(of name: MethodName) {
         let hasRate = activities.plans[name]?.rate.count != nil
         if hasRate {
-            guard let hosts = callbacks?.hosts() else { return }
+            guard let hosts = members?.filter({ $0.traits.weight > 0 }).map(\.name) else { return }
             activities.state.withLock { $0.lanes[name]?.queue.pacer?.divide(among: hosts, on: calls.name) }
         }
         defer { if hasRate { awaitSlot(of: name) } }

@@ -77,7 +77,7 @@ extension SystemStateDriver {
     }
 
     private func broadcast(_ message: SystemStateMessage) {
-        for node in Set(callbacks?.members() ?? []).union([calls.name]) { send(message, to: node) }
+        for node in Set(members?.map(\.name) ?? []).union([calls.name]) { send(message, to: node) }
     }
 
     func heard(reportOf id: String, isDone: Bool, from node: NodeName) {
@@ -95,7 +95,7 @@ extension SystemStateDriver {
     private func awaitAnnouncedReport(of id: String) async -> Bool {
         guard let (node, isDone) = state.withLock({ $0.announced[id] }) else { return false }
         let end = Clock.elapsed().advanced(by: Limits.hookTime + Limits.pauseLimit)
-        while !isDone.isOpen, Clock.elapsed() < end, callbacks?.members().contains(node) == true {
+        while !isDone.isOpen, Clock.elapsed() < end, members?.map(\.name).contains(node) == true {
             _ = await isDone.wait(atMost: Limits.drainPollInterval)
         }
         return isDone.isOpen

@@ -17,7 +17,7 @@ extension SystemStateDriver {
         return SystemTarget(start, of: hub, for: child)
     }
 
-    var mayStartDrainers: Bool { callbacks?.takesChildren() == true }
+    var mayStartDrainers: Bool { members?.contains { $0.service == .inService && $0.traits.weight > 0 } == true }
 
     func isDamaged(_ child: ChildID) async -> Bool { await callbacks?.isDamaged(child) == true }
 

@@ -29,13 +29,7 @@ final class SystemStateDriver: Sendable {
         let replica: @Sendable (ChildID) -> HandedState?
         /// Whether this node is moving the child to that node.
         let handsOver: @Sendable (ChildID, NodeName) -> Bool
-        let members: @Sendable () -> [NodeName]
-        /// The members with a weight, among which the rates of activities are divided.
-        let hosts: @Sendable () -> [NodeName]
-        let isMember: @Sendable (Incarnation) -> Bool
-        let member: @Sendable (Incarnation) -> NodeName?
-        /// Whether any member accepts new processes.
-        let takesChildren: @Sendable () -> Bool
+        let members: @Sendable () -> [Member]
         let durability: Durability
         /// Whether this node has synchronized its registry with the cluster.
         let isInformed: @Sendable () -> Bool
@@ -87,6 +81,8 @@ final class SystemStateDriver: Sendable {
     private let unchangedTimers = LogRate()
 
     var calls: CallDriver { instances.calls }
+    /// `nil` once the hub has ended.
+    var members: [Member]? { callbacks?.members() }
     var callbacks: HubCallbacks? { state.withLock { $0.callbacks } }
 
     init(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import HubStores
 import TestSupport
 import Testing
 
@@ -59,6 +60,30 @@ struct ContextTests {
     func memory() async throws {
         let gone = try await withHub { hub in _ = try await hub.start(Chief.self, id: "chief", .init()) }
         try await eventually { gone.node == nil }
+    }
+
+    private struct WeakHub {
+        weak var runtime: HubRuntime?
+        /// Every service and each of their tasks retains these.
+        weak var parts: HubParts?
+    }
+
+    @Test("a hub that has ended is freed with its services and their tasks, while its node runs on")
+    func endedHub() async throws {
+        let node = testNode("a")
+        try await running(node) {
+            func use() async throws -> WeakHub {
+                let hub = try Hub("h", on: node) {
+                    ($0.processes, $0.store) = ([Bench.self, Chief.self], MemoryStore())
+                }
+                _ = try await hub.start(Chief.self, id: "chief", .init())
+                _ = await hub.signingSecret()
+                await hub.shutDown()
+                return WeakHub(runtime: hub.runtime, parts: hub.runtime.parts)
+            }
+            let gone = try await use()
+            try await eventually { gone.runtime == nil && gone.parts == nil }
+        }
     }
 
     @Test("the hub of an actor created outside any hub is empty and refuses operations")
