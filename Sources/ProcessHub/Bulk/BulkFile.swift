@@ -80,16 +80,3 @@ private func readPiece(from descriptor: Int32) -> [UInt8]? {
         guard errno == EINTR else { return nil }
     }
 }
-
-/// - Returns: `false` after an error, which is in `errno`.
-func writeAll(_ bytes: some ContiguousBytes, to descriptor: Int32) -> Bool {
-    bytes.withUnsafeBytes { bytes in
-        var done = 0
-        while done < bytes.count {
-            let count = write(descriptor, bytes.baseAddress?.advanced(by: done), bytes.count - done)
-            guard count >= 0 || errno == EINTR else { return false }
-            done += max(0, count)
-        }
-        return true
-    }
-}

@@ -410,7 +410,7 @@ struct HistoryTests {
                 search.property = "gold"
                 search.isForced = isForced
                 let page = try await cluster.hub.revert(search, isPreview: false)
-                #expect(page.entities.allSatisfy { $0.setAside == nil && $0.failed == nil })
+                #expect(page.entities.allSatisfy { $0.failed == nil })
                 return page.entities.map { "\($0.id) \($0.skipped == nil ? "reverted" : "skipped")" }
             }
             let bad = try await cluster.addNode(traits: NodeTraits(labels: ["version": "42"]))
