@@ -204,5 +204,5 @@ extension HubStorage {
 }
 
 extension DesiredChild.Version {
-    fileprivate var bytes: [UInt8] { Epoch(since).bytes + Epoch(stamp).bytes }
+    var bytes: [UInt8] { Epoch(since).bytes + Epoch(stamp).bytes }
 }

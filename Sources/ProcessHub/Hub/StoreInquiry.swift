@@ -54,6 +54,10 @@ struct StoreInquiry: Sendable {
         case historyTimes
         /// The member's backfills. See ``DeclaredJob``.
         case backfills = 78
+        /// A page of the children with a tag. See ``TagQuestion``.
+        case tagged = 84
+        /// What the member's registry says about these children and a tag. See ``TagCensus/Entry``.
+        case tagEntries
         /// The successful answer to any request. Its rows depend on the request's topic.
         case answer = 128
         /// The request has failed. The value of the only row is the reason.

@@ -154,5 +154,5 @@ extension RestoreStatus {
 }
 
 extension [UInt8] {
-    fileprivate var text: String { String(decoding: self, as: UTF8.self) }
+    var text: String { String(decoding: self, as: UTF8.self) }
 }

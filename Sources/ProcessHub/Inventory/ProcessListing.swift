@@ -10,7 +10,7 @@ internal import Synchronization
 /// A *copy* is one saved state. A store is either shared by all nodes, or a directory on each.
 final class ProcessListing: HubPart {
     let parts: HubParts
-    private let inquiries: StoreInquiries
+    let inquiries: StoreInquiries
     /// How many listings have begun, and the cached ids for the next pages of the last one.
     private let state = Mutex<(listings: Int, listedAhead: ListedAhead?)>((0, nil))
 

@@ -68,11 +68,13 @@ struct StoreInquiries: HubPart {
     }
 
     /// - Returns: `nil` if the member's release does not know the topic.
-    private func askIfKnown(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState]? {
+    func askIfKnown(_ node: NodeName, _ question: StoreInquiry, within time: Duration = Limits.storeAnswer)
+        async throws -> [StoredState]?
+    {
         if node == calls.name { return try await runtime.answer(question) }
         let bytes = try question.bytes()
         // An overloaded member drops the question, so it is sent up to twice.
-        let reply = await questions.ask(node, within: Limits.storeAnswer, attempts: 2) { number in
+        let reply = await questions.ask(node, within: time, attempts: 2) { number in
             handler.sender.send(.store(.inquiry(request: number, bytes)), to: node)
             return true
         }

@@ -69,6 +69,8 @@ extension HubRuntime {
         case .entities:
             return question.states.prefix(1).flatMap { listing.knownEntities(of: EntitiesQuestion(row: $0).kind) }
                 .map(\.row)
+        case .tagged: return try await listing.answer(tagged: question.states.first.flatMap(TagQuestion.init))
+        case .tagEntries: return listing.answer(tagEntries: ids)
         case .manifest: return try deploys.exchangeManifests(question.states)
         case .jobs: return jobNames.map { DeclaredJob(name: $0).row }
         case .backfills: return backfillNames.map { DeclaredJob(name: $0).row }

@@ -22,10 +22,18 @@ enum RegistryAndTagsGuide {
     static func tags(in hub: Hub) async throws {
         // Doc: RegistryAndTags.md
         try await hub.start(Room.self, id: "chess-1", .init(seats: 2), tags: ["chess", "open"])
-        for entry in hub.knownChildren(tagged: "open") {
-            try await hub.process(entry.id, as: Room.self).announce("closing in ten minutes")
-        }
+        for entry in hub.knownChildren(tagged: "open") { print(entry.id) }
         // Doc: end
+    }
+
+    static func broadcast(in hub: Hub) async throws -> BroadcastResult<Void> {
+        // Doc: RegistryAndTags.md
+        let result = try await hub.broadcast(tagged: "open", as: Room.self) {
+            try await $0.announce("closing in ten minutes")
+        }
+        for (id, error) in result.failures { print("\(id): \(error)") }
+        // Doc: end
+        return result
     }
 
     static func metadata(in hub: Hub) async throws {
@@ -53,6 +61,7 @@ struct RegistryAndTagsTests {
     func rooms() async throws {
         try await GuideCluster.run(["a", "b"], hub: StartingAndStoppingGuide.hub) { hubs in
             try await RegistryAndTagsGuide.tags(in: hubs[0])
+            #expect(try await RegistryAndTagsGuide.broadcast(in: hubs[1]).get().map(\.key) == ["chess-1"])
             try await RegistryAndTagsGuide.metadata(in: hubs[0])
             #expect(Set(hubs[0].knownChildren(tagged: "chess").map(\.id)) == ["chess-1", "chess-2"])
             #expect(hubs[0].knownChild("chess-2")?.metadata["owner"] == "grace")

@@ -27,6 +27,7 @@ enum ClusterCases {
             Case("kill -9 one of three, 10000", isOnce: true) { _ in try kill(10_000) },
             Case("stop 10000", isOnce: true) { _ in try stop(10_000, underParent: false) },
             Case("stop a parent of 10000", isOnce: true) { _ in try stop(10_000, underParent: true) },
+            callAll(10_000, as: "concurrent calls"), callAll(10_000, as: "broadcast"),
             Case("idle child", isOnce: true) { _ in try idle(100_000) },
             Case("idle child elsewhere", isOnce: true) { _ in try elsewhere(100_000) },
         ]
@@ -95,6 +96,16 @@ enum ClusterCases {
         return [.p50: Double(end - start)]
     }
 
+    /// Calls each of many children on three nodes once: with a broadcast to their tag, or with a task for each.
+    private static func callAll(_ count: Int, as way: String) -> Case {
+        Case("\(way) \(count)", isOnce: true) { _ in
+            let group = try Group(3)
+            let command = way == "broadcast" ? "broadcast" : "concurrent"
+            let answer = withExtendedLifetime(group) { group.first.ask(command, "\(crowd(count).round)", "\(count)") }
+            return [.p50: Group.figure(answer)]
+        }
+    }
+
     private static func kill(_ count: Int) throws -> Sample {
         let group = try Group(3)
         group.warmUp(crowd(1_000))
@@ -148,6 +159,7 @@ enum ClusterCases {
         Goal("start 1, three nodes", .p50, .reported, of: "echo coalesced int 1"),
         Goal("agree 10000, 3 nodes", .p50, .reported),
         Goal("agree 10000, 5 nodes", .p50, .reported),
+        Goal("broadcast 10000", .p50, .atMost(2), of: "concurrent calls 10000"),
         Goal("kill -9 one of three, 10000", .p50, .atMost(750_000_000)),
         Goal("stop a parent of 10000", .p50, .atMost(2), of: "stop 10000"),
     ]

@@ -52,6 +52,8 @@ final class Member: Sendable {
             let sample = try await Single.starts(on: hub, for: .milliseconds(numbers[0]))
             return [sample[.p50] ?? 0, sample[.p99] ?? 0]
         case "many": return try await many(Crowd(round: numbers[0], count: numbers[1]))
+        case "broadcast", "concurrent":
+            return [try await callAll(Crowd(round: numbers[0], count: numbers[1]), byTag: request[0] == "broadcast")]
         case "calls": return try await calls(for: .milliseconds(numbers[0]))
         case "lookups": return [try await lookups(Crowd(round: numbers[0], count: numbers[1]))]
         case "carts":
@@ -96,6 +98,35 @@ final class Member: Sendable {
         let probe = Probe(of: adder)
         try await Task.sleep(for: time)
         return [Double(try await probe.end())]
+    }
+
+    /// Starts children with a tag, and calls each of them once, in several rounds.
+    ///
+    /// - Returns: the nanoseconds of the median round.
+    private func callAll(_ crowd: Crowd, byTag: Bool) async throws -> Double {
+        let children = (0..<crowd.count).map { Child(Adder.self, id: crowd.id($0), .init(), tags: ["all"]) }
+        _ = try await hub.start(children, options: .init(deadline: .seconds(60))).result.get()
+        var times: [UInt64] = []
+        for _ in 0..<9 {
+            let start = Clocks.elapsed()
+            let count =
+                byTag
+                ? try await hub.broadcast(tagged: "all", as: Adder.self) { try await $0.increment(by: 1) }.get().count
+                : try await callConcurrently(children)
+            guard count == crowd.count else { throw WrongCount() }
+            times.append(Clocks.elapsed() - start)
+        }
+        return Double(times.sorted()[times.count / 2])
+    }
+
+    /// - Returns: the number of answers.
+    private func callConcurrently(_ children: [Child]) async throws -> Int {
+        try await withThrowingTaskGroup(of: Int.self) { [hub] group in
+            for id in children.lazy.map(\.id) {
+                group.addTask { try await hub.process(id, as: Adder.self).increment(by: 1) }
+            }
+            return try await group.reduce(0) { count, _ in count + 1 }
+        }
     }
 
     /// - Returns: lookups a second on one thread.

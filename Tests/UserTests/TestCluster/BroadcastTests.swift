@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubTesting
+import ProcessHub
+import Synchronization
+import TestSupport
+import Testing
+
+private distributed actor Bell: Handover {
+    struct Cracked: Error, Codable {}
+
+    private var rings = 0
+
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    distributed func ring() throws -> Int {
+        if context.id.child == "cracked" { throw Cracked() }
+        rings += 1
+        return rings
+    }
+
+    func prepareHandoverState() -> Int { rings }
+    func alterHandoverState(_ received: Int) { rings = received }
+}
+
+@Suite("Broadcast", .live)
+struct BroadcastTests {
+    private func withBells(
+        _ count: Int, store: (any HubStore)? = nil, _ body: (TestCluster) async throws -> Void
+    ) async throws {
+        try await withTestCluster(store: store == nil ? .none : .shared) {
+            $0.processes = [Bell.self, Room.self]
+            if let store { $0.store = store }
+        } body: { cluster in
+            let bells = (0..<count).map { Child(Bell.self, id: "bell-\($0)", tags: ["tower"]) }
+            try await cluster.hub(on: "a").start(bells, options: .init(deadline: .seconds(60))).result.get()
+            try await body(cluster)
+        }
+    }
+
+    private func ring(_ hub: Hub, includingSleepers: Bool = true) async throws(HubError) -> BroadcastResult<Int> {
+        try await hub.broadcast(tagged: "tower", as: Bell.self, includingSleepers: includingSleepers) {
+            try await $0.ring()
+        }
+    }
+
+    private func codes(_ result: BroadcastResult<some Any>) -> [ChildID: HubError.Code?] {
+        result.failures.mapValues { ($0 as? HubError)?.code }
+    }
+
+    @Test("right after their starts, each process is called once from another node, also while some move and restart")
+    func all() async throws {
+        try await withBells(300) { cluster in
+            let hub = try cluster.hub(on: "a")
+            async let moved: Void = hub.move("bell-1", to: "c", deadline: .seconds(60))
+            async let restarted: Void = hub.restart("bell-2", deadline: .seconds(60))
+            let values = try await ring(cluster.hub(on: "c")).get()
+            #expect(values.count == 300 && Set(values.values) == [1])
+            _ = try await (moved, restarted)
+        }
+    }
+
+    @Test("an error and another kind are failures, and a process without the tag is left alone")
+    func failures() async throws {
+        try await withBells(2) { cluster in
+            try await cluster.hub.start(Bell.self, id: "cracked", tags: ["tower"])
+            try await cluster.hub.start(Room.self, id: "room", .init(seats: 1), tags: ["tower"])
+            try await cluster.hub.update("bell-1", tags: [])
+            let result = try await ring(cluster.hub(on: "b"))
+            #expect(result.values == ["bell-0": 1])
+            #expect(Set(result.failures.keys) == ["cracked", "room"] && codes(result)["room"] == .wrongKind)
+            #expect(throws: (any Error).self) { try result.get() }
+        }
+    }
+
+    @Test("sleepers are woken unless they are left out, and one that cannot be read is a failure")
+    func sleepers() async throws {
+        let store = MemoryStore()
+        try await withBells(1, store: store) { cluster in
+            for (id, tag) in [("sleeper", "tower"), ("other", "door")] as [(ChildID, String)] {
+                _ = try await cluster.hub.process(id, as: Bell.self, orStart: .init(), tags: [tag], idle: .seconds(60))
+                    .ring()
+            }
+            try await cluster.advance(by: .seconds(120))
+            #expect(try await ring(cluster.hub, includingSleepers: false).get() == ["bell-0": 1])
+            #expect(try await ring(cluster.hub).get() == ["bell-0": 2, "sleeper": 2])
+            #expect(cluster.hub.knownChild("other") == nil)
+
+            let stored = try #require(store.states(of: cluster.hub.id, after: "o", limit: 1).first)
+            let later = [UInt8](repeating: 0x7F, count: stored.version.count)
+            _ = store.write([StoredRecord(key: stored.key, version: later, value: [0xFF, 1, 2])])
+            #expect(codes(try await ring(cluster.hub)) == ["other": .notStored])
+        }
+    }
+
+    @Test("no more calls than allowed run at once, and those after a cancellation or the deadline fail")
+    func bounds() async throws {
+        try await withBells(12) { cluster in
+            let hub = try cluster.hub(on: "a")
+            let running = Mutex((now: 0, most: 0))
+            try await hub.broadcast(tagged: "tower", as: Bell.self, concurrency: 3) {
+                running.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1)) }
+                _ = try await $0.ring()
+                running.withLock { $0.now -= 1 }
+            }.get()
+            #expect(running.withLock { $0.most } <= 3)
+
+            let began = Logbook()
+            let task = Task {
+                try await hub.broadcast(tagged: "tower", as: Bell.self, concurrency: 1) { _ in
+                    began.add("call")
+                    try? await Task.sleep(for: .seconds(3_600))
+                }
+            }
+            try await eventually { began.lines.count == 1 }
+            task.cancel()
+            let result = try await task.value
+            #expect(result.values.count == 1 && result.failures.count == 11)
+            #expect(Set(codes(result).values) == [.cancelled])
+
+            let late = await #expect(throws: HubError.self) {
+                try await withCallDeadline(.zero) { try await ring(hub) }
+            }
+            #expect(late?.outcome == .notExecuted)
+        }
+    }
+
+    @Test("a node without a quorum calls nobody")
+    func partitioned() async throws {
+        try await withBells(6, store: MemoryStore()) { cluster in
+            try await cluster.partition(["c"])
+            let error = await #expect(throws: HubError.self) { try await ring(cluster.hub(on: "c")) }
+            #expect(error?.code == .partitioned)
+            #expect(try await Set(ring(cluster.hub(on: "a")).get().values) == [1])
+        }
+    }
+}
