@@ -532,6 +532,34 @@ paths:
         "201": {$ref: "#/components/responses/Change"}
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/tagged:
+    get:
+      tags: [processes]
+      summary: The ids of all processes with a tag, awake or asleep
+      description: >-
+        Asks every member, and reads the stores if the hub has sleeping processes. It fails if a member does not answer,
+        so the list is complete.
+      operationId: tagged
+      parameters:
+        - {$ref: "#/components/parameters/hub"}
+        - {name: tag, in: query, required: true, schema: {$ref: "#/components/schemas/Tag"}}
+      responses:
+        "200":
+          description: The list, sorted
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ids, unreadable]
+                properties:
+                  hub: {type: string, description: Missing if no hub has such a process}
+                  ids: {type: array, items: {$ref: "#/components/schemas/ID"}}
+                  unreadable:
+                    type: array
+                    items: {$ref: "#/components/schemas/ID"}
+                    description: Sleeping processes that may have the tag, because their stored data cannot be decoded
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/Fault"}
   /v1/processes/{id}:
     parameters:
       - {$ref: "#/components/parameters/id"}

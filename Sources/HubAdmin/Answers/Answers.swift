@@ -153,3 +153,12 @@ package struct Nullable<Value: Codable & Hashable & Sendable>: Codable, Hashable
         if let wrappedValue { try container.encode(wrappedValue) } else { try container.encodeNil() }
     }
 }
+
+/// All processes that have a tag, awake or asleep.
+package struct TaggedAnswer: Codable, Hashable, Sendable {
+    /// `nil` if no hub has any.
+    package let hub: String?
+    package let ids: [String]
+    /// The sleepers that may have the tag, because their stored data cannot be decoded.
+    package let unreadable: [String]
+}

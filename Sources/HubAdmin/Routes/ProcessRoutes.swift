@@ -19,6 +19,7 @@ struct ProcessRoutes: Sendable {
                 return .json(
                     query.state == .asleep ? try await query.sleepers(in: hubs) : try await query.answer(from: hubs))
             },
+            .get("/v1/tagged", query: ["hub", "tag"]) { .json(try await tagged($0)) },
             .get(one, query: names) {
                 let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
                 var process = await entry.detailed(in: hub)
@@ -55,6 +56,23 @@ struct ProcessRoutes: Sendable {
                 return .json(answer)
             },
         ]
+    }
+
+    /// Lists every process with a tag, or fails. It never guesses among several hubs that have some.
+    private func tagged(_ request: AdminRequest) async throws -> TaggedAnswer {
+        guard let tag = request["tag"] else { throw AdminFault.bad("\"tag\" is missing") }
+        var found: [TaggedAnswer] = []
+        for hub in try hubs.named(request.hub()) {
+            let (all, unreadable) = try await hub.children(tagged: tag, includingSleepers: true)
+            if all.isEmpty, unreadable.isEmpty { continue }
+            let ids = all.map(\.id).sorted().map(\.rawValue)
+            found.append(TaggedAnswer(hub: hub.id.rawValue, ids: ids, unreadable: unreadable.map(\.rawValue)))
+        }
+        guard found.count < 2 else {
+            let names = found.compactMap(\.hub).joined(separator: ", ")
+            throw AdminFault(.conflict, "severalHubs", "several hubs have the tag \(tag): set ?hub= to one of \(names)")
+        }
+        return found.first ?? TaggedAnswer(hub: nil, ids: [], unreadable: [])
     }
 
     private func start(_ request: AdminRequest) async throws -> Response {

@@ -7,7 +7,7 @@ internal import ProcessHub
 internal import Synchronization
 internal import phubSupport
 
-/// One run of a command for many entities: its requests to the node, its progress, and what it says if it ends early.
+/// One run of a command for many processes: its requests to the node, its progress, and what it says if it ends early.
 final class BulkRun: Sendable {
     /// A step repeats its work for each entity through a crash or an overload, so it may take long.
     private static let stepTime: Duration = .seconds(300)
@@ -16,7 +16,7 @@ final class BulkRun: Sendable {
     private let query: [String: String?]
     private let done = Mutex<String?>(nil)
 
-    init(_ kind: String, in hub: String?, _ admin: AdminOptions) throws {
+    init(_ kind: String?, in hub: String?, _ admin: AdminOptions) throws {
         client = try admin.client()
         query = ["kind": kind, "hub": hub]
     }
@@ -39,8 +39,15 @@ final class BulkRun: Sendable {
         _ method: HTTPMethod, _ route: String, _ more: [String: String?] = [:], where conditions: [String] = [],
         body: Data? = nil
     ) async throws -> Answer {
-        let path = AdminClient.path(
-            ["v1", "entities", route], query.merging(more) { $1 }, conditions.map { ("where", $0) })
+        try await ask(method, ["entities", route], more, where: conditions, body: body)
+    }
+
+    /// The same for any route below `/v1`.
+    func ask<Answer: Decodable>(
+        _ method: HTTPMethod, _ route: [String], _ more: [String: String?], where conditions: [String] = [],
+        body: Data? = nil
+    ) async throws -> Answer {
+        let path = AdminClient.path(["v1"] + route, query.merging(more) { $1 }, conditions.map { ("where", $0) })
         do {
             let request = AdminExchange.Request(method: method, path: path, body: body)
             return try AdminClient.decode(Answer.self, from: try await client.ask(request, within: Self.stepTime))

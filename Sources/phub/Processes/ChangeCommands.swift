@@ -66,18 +66,43 @@ struct StopCommand: AsyncParsableCommand {
             Its timers and events go too, and its sends are still delivered. If it is started again, or is an entity \
             and gets a call, it begins empty. At a terminal, it asks first if the process has a state. To keep the \
             state, see `phub move` and `phub restart`; to delete what a stop leaves behind, `phub erase`.
+
+            With --tag, it shows the number of processes and asks; a script must pass --yes. If some are left, it \
+            names them and fails.
             """)
 
-    @OptionGroup var process: ProcessOptions
+    @Argument(help: "The id of the process.") var id: String?
+    @OptionGroup var selection: ProcessSelection
     @OptionGroup var confirmation: Confirmation
 
+    private var process: ProcessOptions { selection.process(id ?? "") }
+
+    func validate() throws { try selection.check(id: id) }
+
     func run() async throws {
+        if let tag = selection.tag { return try await stopAll(tagged: tag) }
         if confirmation.asks, ChildID(process.id).backfillName == nil, await mayHaveState() {
             try confirmation.ask("Stop \(process.id) and delete its state?")
         }
         // Only a terminal gets the longer text, because scripts may match the shorter one.
         let isRead = Screen.printsToTerminal
         try await process.change(.DELETE, done: isRead ? "is stopped, and any state of it is deleted" : "is stopped")
+    }
+
+    private func stopAll(tagged tag: String) async throws {
+        func confirm(_ count: Int) throws {
+            let subject = "\(count) processes with the tag \(tag)"
+            if confirmation.asks { return try confirmation.ask("Stop \(subject) and delete their states?") }
+            if confirmation.yes { return }
+            throw AdminTarget.Fault(
+                description: "nothing was changed: pass --yes to stop \(subject.escaped)", code: "declined")
+        }
+        try await selection.changeAll("stopped", confirm: confirm) { process in
+            // One that has stopped meanwhile, as with its parent, is not left out.
+            do { _ = try await process.ask(.DELETE) } catch let fault as AdminTarget.Fault
+                where fault.code == "unknownProcess"
+            {}
+        }
     }
 
     /// Whether to ask before the stop. A state that cannot be read now counts too, since it would still be deleted.
@@ -96,27 +121,53 @@ struct RestartCommand: AsyncParsableCommand {
         commandName: "restart", abstract: "Restarts a process immediately, such as one that keeps failing.",
         discussion: "It keeps its state if its kind supports handover.")
 
-    @OptionGroup var process: ProcessOptions
+    @Argument(help: "The id of the process.") var id: String?
+    @OptionGroup var selection: ProcessSelection
     @Flag(help: "Discards what it has not saved, or had not saved when it failed. Without a store, that is everything.")
     var fresh = false
 
+    func validate() throws {
+        try selection.check(id: id)
+        if fresh, id == nil { throw ValidationError("--fresh discards a state, so it takes an id and no --tag") }
+    }
+
     func run() async throws {
+        guard let id else { return try await selection.changeAll("restarted") { _ = try await restart($0) } }
+        try selection.admin.tell(try await restart(selection.process(id))) { (answer: ChangeAnswer) in
+            answer.words(id, "runs again")
+        }
+    }
+
+    private func restart(_ process: ProcessOptions) async throws -> Data {
         var (path, query) = process.place("restart")
         if fresh { query["fresh"] = "true" }
-        let answer = try await process.admin.client().ask(.POST, path, query: query, within: .seconds(30))
-        try process.admin.tell(answer) { (answer: ChangeAnswer) in answer.words(process.id, "runs again") }
+        return try await process.admin.client().ask(.POST, path, query: query, within: .seconds(30))
     }
 }
 
 struct MoveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "move", abstract: "Moves a process to another node, with its state if its kind supports handover.")
+        commandName: "move", abstract: "Moves a process to another node, with its state if its kind supports handover.",
+        usage: "phub move <id> <node> [<options>]\nphub move --tag <tag> <node> [<options>]")
 
-    @OptionGroup var process: ProcessOptions
-    @Argument(help: "The target node.") var to: String
+    @Argument(
+        help: ArgumentHelp("The id of the process, unless --tag is given, and the target node.", valueName: "id node"))
+    var names: [String]
+    @OptionGroup var selection: ProcessSelection
+
+    func validate() throws {
+        guard names.count == (selection.tag == nil ? 2 : 1) else {
+            throw ValidationError("give the id of a process or --tag, and the target node")
+        }
+        try selection.check(id: names.dropLast().first)
+    }
 
     func run() async throws {
-        try await process.change(.POST, "move", body: .object(["to": .string(to)]), done: "runs")
+        let body = JSONValue.object(["to": .string(names[names.count - 1])])
+        guard selection.tag == nil else {
+            return try await selection.changeAll("moved") { _ = try await $0.ask(.POST, "move", body: body) }
+        }
+        try await selection.process(names[0]).change(.POST, "move", body: body, done: "runs")
     }
 }
 
