@@ -31,6 +31,7 @@ extension HubContext {
         row.failedOn = failed?.host
         row.isUnregistered = !registry.isRegistered(slot)
         row.parent = registry.families.link(of: slot)?.parent
+        row.hasNewArguments = registry.hasNewArguments(slot)
         step.publish(row)
         return hosts.isEmpty || isComing
     }

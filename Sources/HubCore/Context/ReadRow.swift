@@ -16,6 +16,8 @@ package struct ReadRow: Equatable, Sendable {
     /// Whether only this node, its host, knows the child.
     package var isUnregistered = false
     package var parent: ChildID?
+    /// The child's arguments have changed, so a standby on this node is outdated.
+    package var hasNewArguments = false
 
     package init(child: ChildID, content: Content, isComing: Bool = false, failures: Int = 0) {
         self.child = child

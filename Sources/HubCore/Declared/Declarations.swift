@@ -22,12 +22,18 @@ package struct Declarations: Equatable, Sendable {
     /// The undeclared children, and when each became so.
     private var left: [ChildID: Instant] = [:]
 
+    /// An update of a declared child would make the configuration wrong.
+    package static let refusalOfUpdate = "a configuration declares it: change it there, and raise its revision"
+
     package init() {}
 
     package mutating func note(_ children: Set<ChildID>, of incarnation: Incarnation) {
         declared[incarnation] = children
         for child in children { left[child] = nil }
     }
+
+    /// Whether another member declares the child.
+    func contains(_ child: ChildID) -> Bool { declared.values.contains { $0.contains(child) } }
 
     /// Forgets the declarations of members that have left. `own` are this node's declarations.
     ///

@@ -50,6 +50,7 @@ extension DurabilityMachine {
             if row.end != nil || row.host.map({ $0.node != node }) == true { dropFallback(of: row.child) }
             if case .desired(_, let metadata, let tags, _) = row.content {
                 if hasSleepers { revise(row.child, metadata: metadata, tags: tags) }
+                if row.hasNewArguments { replaceStandby(of: row.child) }
                 reviewCopy(kept, ofRegistered: row, &notices)
             } else if case .stopped(nil)? = row.end, kept?.copy.hasState != false {
                 // The child was stopped without erasing its state, so this node keeps its copy.

@@ -151,6 +151,13 @@ extension DurabilityMachine {
         effects.append(.endStandby(InstanceID(child: child, epoch: epoch), isStopped: isStopped))
     }
 
+    /// Ends the child's standby, if it has one, and soon makes another from the current specification.
+    mutating func replaceStandby(of child: ChildID) {
+        guard standbys.all[child] != nil else { return }
+        endStandby(of: child, isStopped: false)
+        rest(child, RestartHistory(), for: Limits.copyRetry)
+    }
+
     // MARK: Taking over
 
     /// Answers a starting instance with the standby that it can take over, or with `nil`.

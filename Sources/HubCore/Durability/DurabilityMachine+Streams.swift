@@ -119,9 +119,9 @@ extension DurabilityMachine {
         }
         // A process that wakes is about to be called, so its first snapshot waits briefly, and one write serves both.
         // Unless the store refuses writes below its fence, even an unchanged state is saved. That save keeps out a late
-        // write of the previous instance.
-        if !isRepeated, let idle = stream.child.idle, settings.store != .none, fenced.startingCopy != nil,
-            stream.restore.request == nil
+        // write of the previous instance. New arguments are saved at once, because only the state has them.
+        if !isRepeated, let idle = stream.child.idle, settings.store != .none, let stored = fenced.startingCopy,
+            stream.restore.request == nil, (stored.child ?? stream.child).arguments == stream.child.arguments
         {
             stream.source.postpone(by: min(idle / 2, Limits.copyIdle), at: now)
             // Its calls may have come already.

@@ -141,6 +141,7 @@ extension Hosting {
         dropState(index, &hub)
         guard let child = children.remove(index) else { return }
         let slot = child.slot.slot
+        if !updates.isEmpty { updates[slot] = nil }
         hub.registry.noteArrival(of: slot, under: nil)
         hub.registry.removeCopy(of: slot)
         hub.registry.unpin(slot)

@@ -17,10 +17,10 @@ extension Hosting {
     }
 
     /// Repeats a restart at once from the last saved state, because its instance could not apply a later one. That
-    /// instance's failure then does not count.
+    /// instance's failure then does not count. An update fails instead, because its arguments may be to blame.
     mutating func refusedState(_ instance: InstanceID, _ hub: inout HubContext) {
-        guard let (index, _) = find(instance, &hub), let child = children[index], child.phase == .starting,
-            child.cause == .restart, !child.isFresh
+        guard let (index, slot) = find(instance, &hub), let child = children[index], child.phase == .starting,
+            child.cause == .restart, !child.isFresh, updates[slot]?.stage != .trying
         else { return }
         startFresh(index, &hub)
         restart(index, &hub)

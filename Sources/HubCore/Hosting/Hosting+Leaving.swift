@@ -267,6 +267,7 @@ extension Hosting {
     mutating func sealed(_ instance: InstanceID, _ state: HandedState, _ hub: inout HubContext) {
         hub.budget -= 1
         if state.isDuplicate { return left(instance.child, under: instance.epoch, state, &hub) }
+        if sealedForUpdate(instance, fault: nil, &hub) { return }
         guard let (index, slot) = find(instance, &hub), let move = children[index]?.leaving, phase(index) == .active
         else {
             return
@@ -278,6 +279,7 @@ extension Hosting {
     /// Aborts a move because the instance could not be sealed or returned no state.
     mutating func notSealed(_ instance: InstanceID, _ why: SealFault, _ hub: inout HubContext) {
         hub.budget -= 1
+        if sealedForUpdate(instance, fault: why, &hub) { return }
         guard let (index, _) = find(instance, &hub), let move = children[index]?.leaving, move.stage == .sealing else {
             return
         }

@@ -127,13 +127,13 @@ extension Hosting {
         hub.stopDesiring(of: slot, because: .sleep)
     }
 
-    /// Whether the declared revision is newer than the instance's.
+    /// Whether the desired entry has a higher revision or other arguments than the instance was made from.
     mutating func isOutdated(_ slot: Slot, _ hub: inout HubContext) -> Bool {
         let revision = hub.registry.revision(of: slot)
-        guard revision > 0, hub.drain == nil, let index = children.index(of: slot), let child = children[index] else {
-            return false
-        }
-        return (child.phase == .active || child.history.hasGivenUp) && child.move == nil && child.revision < revision
+        let hasNewArguments = hub.registry.hasNewArguments(slot)
+        guard revision > 0 || hasNewArguments, hub.drain == nil, let child = children[slot] else { return false }
+        return (child.phase == .active || child.history.hasGivenUp) && child.move == nil
+            && (hasNewArguments || child.revision < revision)
     }
 
     /// Starts a scan to retry children of this kind early, because a failing initializer has succeeded.

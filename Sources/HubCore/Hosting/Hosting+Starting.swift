@@ -142,6 +142,8 @@ extension Hosting {
         if order.isStateOnly != hosted.isStateOnly { children.change(index) { $0.isStateOnly = order.isStateOnly } }
         order.state = kept?.state
         order.isFresh = hosted.isFresh
+        hub.registry.noteNewArguments(false, slot)
+        if !updates.isEmpty { tryUpdate(slot, in: &order, &hub) }
         hub.step.start(order)
     }
 
@@ -216,6 +218,7 @@ extension Hosting {
             recover(hub.registry.kind(of: child.slot.slot), &hub)
         }
         if let move = child.arriving { delayNextMove(index, since: move.madeAt, &hub) }
+        if !updates.isEmpty { recordUpdate(child.slot.slot, &hub) }
         show(index, &hub)
     }
 

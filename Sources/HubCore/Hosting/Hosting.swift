@@ -9,6 +9,8 @@ struct Hosting: Equatable, Sendable {
     /// Starting children that are not published yet, in start order.
     var withheld = ChunkedQueue<Withheld>()
     var recovery = RetryScan()
+    /// At most one for each child. It is forgotten with the child's entry.
+    var updates: [Slot: ArgumentUpdate] = [:]
 
     let parallelMoves: Int
     /// The current, adaptive limit on outgoing moves.

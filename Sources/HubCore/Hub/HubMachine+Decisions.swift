@@ -35,7 +35,8 @@ extension HubMachine {
                     pass(.start([item], existing), to: first, request, place, &toForward)
                     continue
                 }
-                guard let owner = hub.decider(of: item, found) else {
+                let host = existing == .update ? host(toUpdate: found) : nil
+                guard let owner = host ?? hub.decider(of: item, found) else {
                     if hub.isAway(item, found) {
                         waitForNodes(of: item, found, existing, request, place, &toForward)
                         continue
@@ -46,7 +47,7 @@ extension HubMachine {
                     if refuser != hub.node { pass(.start([item], existing), to: refuser, request, place, &toForward) }
                     continue
                 }
-                let decider = serialize(item, found, request, owner: owner)
+                let decider = host ?? serialize(item, found, request, owner: owner)
                 guard decider == hub.node else {
                     pass(.start([item], existing), to: decider, request, place, &toForward)
                     continue
@@ -331,7 +332,7 @@ extension HubMachine {
         refusals.note(item.child.id, of: request.operation, until: until, at: hub.now)
         if let slot = found.slot, hub.registry.desired(of: slot) == .running {
             let isOurs = hub.registry.operationID(of: slot) == request.operation
-            guard hub.registry.routes(of: slot).isEmpty, isOurs || existing == .keep else {
+            guard hub.registry.routes(of: slot).isEmpty, isOurs || existing != .refuse else {
                 return startExisting(slot, item, existing, request, place)
             }
             if isOurs { hub.rollBackStart(of: slot) }
@@ -364,6 +365,7 @@ extension HubMachine {
         _ place: ItemPlace
     ) {
         let isFirst = hub.registry.operationID(of: slot) == request.operation
+        if existing == .update, !isFirst, update(slot, item, request, place) { return }
         if request.isDeclared, item.child.revision > hub.registry.revision(of: slot) { revise(slot, item, request) }
         let isOurs = hub.registry.operationID(of: slot) == request.operation
         // A start ends a child's restart backoff. A child that only waits for the authority counts as already started,
@@ -371,7 +373,7 @@ extension HubMachine {
         let waitsForOwnership = hosting.children.index(of: slot).flatMap { hosting.children[$0]?.waitsForOwnership }
         let hasWaited = waitsForOwnership == false && hub.gaveUp(slot) == nil && hosting.endWait(of: slot, &hub)
         // The start succeeds if it is a retry, has just ended a backoff, or accepts an existing child of the same kind.
-        guard isOurs || hasWaited || (existing == .keep && hub.registry.kind(of: slot) == item.child.kind) else {
+        guard isOurs || hasWaited || (existing != .refuse && hub.registry.kind(of: slot) == item.child.kind) else {
             let route = hub.registry.routes(of: slot).first
             return acknowledgements.say(.decided(.failed(.alreadyStarted(route)), stamp: .zero), place, &hub)
         }

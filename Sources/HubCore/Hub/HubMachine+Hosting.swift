@@ -25,6 +25,7 @@ extension HubMachine {
         guard let (index, slot) = hosting.find(instance, &hub) else { return }
         if fault == .unknownKind, let kind = hub.registry.kind(of: slot) { lack(kind) }
         guard hosting.startFailed(index, &hub) else { return }
+        if hub.stops[instance.child] == nil, hosting.failUpdate(index, slot, fault, &hub) { return }
         switch remedy(for: fault, of: instance.child, index, slot) {
         case .leaveToStop: hosting.rest(index, until: hub.now, &hub)
         case .lookUpSpecification: refuteSpeculation(slot)

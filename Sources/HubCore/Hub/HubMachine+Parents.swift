@@ -78,7 +78,7 @@ extension HubMachine {
     ) -> Bool {
         // The start is refused anyway, or waits for a stop and then comes here again.
         if hub.isRunning(found), existing == .refuse || hub.stops[child.id] != nil { return true }
-        if let why = hub.refusal(toStart: child, replaces: existing.replaces(isDeclared: request.isDeclared)) {
+        if let why = hub.refusal(toStart: child, replaces: request.isDeclared) {
             return refuse(.refused(why), place)
         }
         guard !hub.isRunning(found), let link = child.link.map({ hub.updated($0) }) else { return true }

@@ -8,6 +8,7 @@ extension HubMachine {
     /// Call this whenever something about a child may have changed.
     mutating func reconcile(_ slot: Slot) {
         hub.budget -= 1
+        if !hosting.updates.isEmpty { answerUpdate(of: slot) }
         if endIfPassivating(slot) { return }
         stopAwaitingFormerMembers(ifRunningElsewhere: slot)
         if !hub.registry.families.isEmpty { reconcileFamily(of: slot) }
@@ -32,6 +33,10 @@ extension HubMachine {
             var isUnstarted = true
             if !hub.registry.exposure(of: slot).isSpeculative { isUnstarted = hub.publish(slot) }
             watchForStall(slot, isUnstarted: isUnstarted)
+        }
+        // Readers now know of new arguments. Only an instance on this node has yet to get them.
+        if hub.registry.hasNewArguments(slot), hosting.children.index(of: slot) == nil {
+            hub.registry.noteNewArguments(false, slot)
         }
         acknowledgements.settle(slot, hosting.children, &hub)
         if !requests.awaited.isEmpty { requests.recheckAnswers(for: hub.registry.id(of: slot)) }
@@ -85,7 +90,10 @@ extension HubMachine {
         case .end(let cause): hosting.end(slot, cause, &hub)
         case .withdraw: hosting.withdraw(slot, &hub)
         case .renew(let met): hosting.renew(slot, met: met, &hub)
-        case .move(let target): if !hosting.mustFenceDuplicate(slot) { hosting.considerMove(slot, to: target, &hub) }
+        case .move(let target):
+            // An update would take the move's seal for its own.
+            if case .sealing? = hosting.updates[slot]?.stage { return }
+            if !hosting.mustFenceDuplicate(slot) { hosting.considerMove(slot, to: target, &hub) }
         case .commit: hosting.targetPrepared(slot, &hub)
         case .arrived: hosting.arrived(slot, &hub)
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)

@@ -6,7 +6,7 @@ extension AskedOperation {
     func lookup(of children: [ChildID], chunk: UInt32?, at now: Instant) -> SleeperLookup {
         let purpose: SleeperLookup.Purpose =
             switch work {
-            case .start: .start
+            case .start(_, let options): options.existing == .update ? .update : .start
             case .stop, .undo: .stop
             case .change: .wake
             }
@@ -16,7 +16,7 @@ extension AskedOperation {
     }
 
     /// A stop tells the owners of the sleepers that they have states. For a start, a sleeper is an existing child: it
-    /// is refused, or woken with its stored specification, unless a declaration replaces that.
+    /// is refused, or woken with its stored specification, unless a declaration or an update changes that.
     mutating func take(_ sleepers: [ChildID: Sleeper]) {
         if sleepers.isEmpty { return }
         switch work {
@@ -26,10 +26,11 @@ extension AskedOperation {
             for (index, child) in children.enumerated() {
                 guard let sleeper = sleepers[child.id], let stored = sleeper.spec else { continue }
                 let isRevised = options.isDeclared && child.revision >= stored.revision
-                if options.existing != .keep || stored.kind != child.kind {
+                if options.existing == .refuse || stored.kind != child.kind {
                     refused[index] = .alreadyStarted(sleeper.route)
                 } else if child.idle == nil || !isRevised {
                     children[index] = stored
+                    if options.existing == .update { children[index].arguments = child.arguments }
                     options.sleepers[child.id] = Epoch.none
                 }
             }

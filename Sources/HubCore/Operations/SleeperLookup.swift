@@ -5,9 +5,12 @@ package struct SleeperLookup: Equatable, Sendable {
     package enum Purpose: Equatable, Sendable {
         /// A start needs the sleepers' specifications.
         case start
+        /// As `start`, but the sleepers are woken first, so that no call waits for an instance with arguments that may
+        /// fail. One that cannot wake is started with the new arguments.
+        case update
         /// A stop needs only their epochs, so it also finds those whose states cannot be read.
         case stop
-        /// A move, restart or update needs a running child. The answer comes once the sleeper has been woken.
+        /// A move, a restart or a change of tags needs a running child. The answer comes once the sleeper has been woken.
         case wake
     }
 

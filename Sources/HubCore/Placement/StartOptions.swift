@@ -54,9 +54,12 @@ public struct StartOptions: Hashable, Sendable {
         case refuse = 0
         /// The existing child counts as started if it is of the same kind.
         case keep = 1
-
-        /// Whether a start with this policy may replace the specification of an existing child.
-        func replaces(isDeclared: Bool) -> Bool { isDeclared || (self != .keep && self != .refuse) }
+        /// An existing child of the same kind hands its state to a new instance with the new arguments, unless they are
+        /// equal. It keeps its tags, its metadata and its other settings.
+        ///
+        /// If the initializer throws, the start fails, and the child goes on with its state and its old arguments. It
+        /// cannot be combined with ``StartOptions/FailurePolicy/rollBack``.
+        case update = 4  // On the wire, 2 and 3 stand for declared and speculative starts.
     }
 }
 

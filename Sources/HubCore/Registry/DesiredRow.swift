@@ -24,6 +24,8 @@ struct DesiredRow: Equatable, Sendable {
     var isVacated = false
     /// Whether the entry is waiting to be persisted.
     var isUnrecorded = false
+    /// Whether the arguments have changed since this node made its instance or its standby.
+    var hasNewArguments = false
     /// How much of the row peers are told of.
     var exposure = Exposure.registered
 

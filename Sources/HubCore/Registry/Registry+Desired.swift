@@ -276,8 +276,10 @@ extension Registry {
         }
         let shutdown = shutdown(of: slot)
         let history = history(after: slot, for: desiredEntry, isOwn: position != 0)
+        let hasNewArguments = bringsNewArguments(desiredEntry, to: slot)
         if exposure == .registered, !isRegistered(slot) { registerCopy(of: slot) }
         erase(slot)
+        noteNewArguments(hasNewArguments, slot)
         work.count()
         desiredEntries[slot.index].exposure = exposure
         desiredEntries[slot.index].stamp = desiredEntry.stamp
@@ -307,6 +309,19 @@ extension Registry {
         noteUnrecorded(slot)
         return true
     }
+
+    /// Whether the entry changes the arguments of a running child, or follows such a change that is still to be handled.
+    private func bringsNewArguments(_ new: DesiredChild, to slot: Slot) -> Bool {
+        guard desired(of: slot) == .running, case .running(let child, _) = new.content else { return false }
+        return hasNewArguments(slot)
+            || (since(of: slot) == new.since && desiredEntries[slot.index].arguments != SmallBytes(child.arguments))
+    }
+
+    @inline(__always)
+    func hasNewArguments(_ slot: Slot) -> Bool { desiredEntries[slot.index].hasNewArguments }
+
+    @inline(__always)
+    mutating func noteNewArguments(_ areNew: Bool, _ slot: Slot) { desiredEntries[slot.index].hasNewArguments = areNew }
 
     /// Returns what a new entry must remember: a tombstone's scope, or who started the child and up to which time an
     /// earlier stop erased its saved states.

@@ -126,7 +126,7 @@ extension Requests {
                 failed.append(ItemAnswer(place: place, result: .decided(.failed(.unknown), stamp: .zero)))
                 continue
             }
-            if let why = refusalForParent(operation.work, index, &hub) {
+            if let why = refusalForParent(operation.work, index, &hub) ?? refusalOfUpdate(operation.work, index, &hub) {
                 failed.append(ItemAnswer(place: place, result: .decided(.failed(.refused(why)), stamp: .zero)))
                 continue
             }
@@ -169,6 +169,16 @@ extension Requests {
             operation.noteAsked(owner, for: places, of: chunk, at: hub.now)
             hub.send(.asked(request), to: owner)
         }
+    }
+
+    /// Why the operation must not update the child at `index`, if that is what it asks for.
+    private func refusalOfUpdate(_ work: AskedOperation.Work, _ index: Int, _ hub: inout HubContext) -> String? {
+        guard case .start(let children, let options) = work, options.existing == .update else { return nil }
+        if work.rollsBack { return "an update cannot be rolled back: use `onFailure: .continue`" }
+        if hub.settings.declared.contains(children[index].id) { return Declarations.refusalOfUpdate }
+        // Such a member would keep an instance whose arguments are outdated.
+        return hub.hasMemberWithoutParents
+            ? "a member runs ProcessHub 1.6, which has no updates: upgrade it first" : nil
     }
 
     /// Whether to retry a start at its former owner. That node may have begun it unknown to the others, and the new

@@ -14,8 +14,7 @@ extension Requests {
         // This node may have missed the stop of a child that it sees running, so the owner judges those. A 1.6 owner
         // cannot.
         guard !hub.isRunning(hub.registry.find(children[index].id)) || hub.hasMemberWithoutParents else { return nil }
-        return hub.refusal(
-            toStart: children[index], replaces: options.existing.replaces(isDeclared: options.isDeclared))
+        return hub.refusal(toStart: children[index], replaces: options.isDeclared)
     }
 
     /// Adds what this node knows of the child's parent.

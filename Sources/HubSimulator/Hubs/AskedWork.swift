@@ -34,7 +34,7 @@ struct AskedWork {
     /// The continuation of the erasure or restore that asked for this stop.
     var goOn: ((HostedHub, ChildOutcome) -> Void)?
 
-    var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
+    var keeps: Bool { if case .start(let options) = sort { options.existing != .refuse } else { false } }
 
     var isSpeculative: Bool { if case .start(let options) = sort { options.isSpeculative } else { false } }
 
@@ -177,7 +177,7 @@ extension HostedHub {
         options.mayBeAsleep = copying.store != .none && world.plan.conditions.hubs.idle != nil
         let number = ask(.start(options), children.map(\.id), Time(options.deadline))
         // A kept child may have been started by another caller as one that stops itself.
-        let mayBeKept = options.existing == .keep
+        let mayBeKept = options.existing != .refuse
         operations[number]?.isFleeting = Set(
             children.filter {
                 $0.restart != .permanent || $0.idle != nil || Behaviour($0.kind) == .exit || world.isNew($0.id)

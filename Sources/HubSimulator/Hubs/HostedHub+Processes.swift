@@ -179,6 +179,8 @@ extension HostedHub {
         var event = InstanceEvent.made(instance.start)
         var span = 0...Time(200_000)
         switch instance.behaviour {
+        case _ where instance.order.child.arguments == SimulatedInstance.arguments(ofUpdate: 0):
+            event = .startFailed(.initializerThrew("arguments"))
         case .tired where instance.order.cause == .restart && instance.start.state != nil && number % 8 == 0:
             if !hasCopies { world.calls.beginsAnew(instance.id.child, on: self) }
             event = .stateRefused("tired")

@@ -331,6 +331,12 @@ final class HubWorld {
         case .launch(let kind):
             hub.start(ids.map { Child(id: $0, kind: ProcessKind(kind)) }, StartOptions(deadline: deadline))
         case .end: hub.stop(ids, StopOptions(deadline: deadline))
+        case .update(let value):
+            let children = ids.compactMap { id -> Child? in
+                guard case .desired(let kind, _, _, _)? = hub.rows[id] else { return nil }
+                return Child(id: id, kind: kind, arguments: SimulatedInstance.arguments(ofUpdate: value))
+            }
+            hub.start(children, StartOptions(deadline: deadline, existing: .update))
         case .retag:
             for id in ids { hub.change(id, metadata: [:], tags: ["retagged"], deadline: deadline) }
         }

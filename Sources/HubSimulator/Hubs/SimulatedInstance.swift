@@ -9,6 +9,9 @@ struct SimulatedInstance {
     /// The arguments of a start that will be rolled back.
     static let doomed: [UInt8] = [0, 0]
 
+    /// The arguments that a scenario's update gives. No start has them.
+    static func arguments(ofUpdate value: UInt8) -> [UInt8] { [1, value] }
+
     var id: InstanceID
     let order: StartOrder
     let behaviour: Behaviour

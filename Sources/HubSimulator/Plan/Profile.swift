@@ -178,6 +178,8 @@ package struct Expectation: Hashable, Sendable {
         case nobodyDied
         /// Each child runs once, on the given node if any, and all lookups agree.
         case runs([String], on: Int?)
+        /// Each child runs once, with the arguments of this update, and every registry has them.
+        case updated([String], with: UInt8)
         /// These children are neither running nor desired.
         case gone([String])
         /// Whether any child runs on the node.
@@ -200,6 +202,8 @@ package struct Request: Hashable, Sendable {
         case end
         /// Changes tags, with one operation per child.
         case retag
+        /// Gives running children these arguments. The initializer refuses 0.
+        case update(with: UInt8)
     }
 
     package init(_ time: Time, on seat: Int, _ children: [String], _ asks: Asks, deadline: Time = .seconds(10)) {
@@ -217,6 +221,7 @@ package struct Request: Hashable, Sendable {
             case .launch(let kind): ("launch", " as \(kind)")
             case .end: ("end", "")
             case .retag: ("retag", "")
+            case .update(let value): ("update", " with \(value)")
             }
         return "\(verb) \(children.joined(separator: ",")) on \(Plan.name(seat))\(kind) within \(Plan.span(deadline))"
     }

@@ -254,6 +254,8 @@ extension ScenarioReader {
         case (let names?, 4) where words[1] == "runs" && words[2] == "on":
             return .runs(try children(names), on: try seat(words[3]))
         case (let names?, 3) where words[1] == "is" && words[2] == "gone": return .gone(try children(names))
+        case (let names?, 4) where words[1] == "has" && words[2] == "arguments":
+            return .updated(try children(names), with: UInt8(try number(words[3], in: 0...255)))
         case (let node?, 3) where words[1] == "hosts" && ["something", "nothing"].contains(words[2]):
             return .hosts(try seat(node), words[2] == "something")
         case ("nobody", 2) where words[1] == "died": return .nobodyDied
@@ -275,6 +277,7 @@ extension ScenarioReader {
         case "launch": .launch(as: Behaviour.ok.rawValue)
         case "end": .end
         case "retag": .retag
+        case "update": .update(with: 1)
         default: nil
         }
     }
@@ -290,6 +293,7 @@ extension ScenarioReader {
             switch word {
             case "as" where isStart && Behaviour(rawValue: String(value)) != nil:
                 request.asks = .launch(as: String(value))
+            case "with" where words[0] == "update": request.asks = .update(with: UInt8(try number(value, in: 0...255)))
             case "within": request.deadline = try span(value)
             default: throw Reason(text: "\(word) \(value) is nothing to ask for")
             }

@@ -20,6 +20,10 @@ struct HubExpectation {
                 if let fault = fault(of: ChildID(child), on: seat) { return fault }
             }
             return nil
+        case .updated(let children, let value):
+            let arguments = SimulatedInstance.arguments(ofUpdate: value)
+            return children.lazy.compactMap { fault(of: ChildID($0), on: nil) ?? fault(of: ChildID($0), arguments) }
+                .first
         case .gone(let children):
             for child in children {
                 if let fault = faultOfGone(ChildID(child)) { return fault }
@@ -42,6 +46,16 @@ struct HubExpectation {
         for hub in hubs where hub.view?.status == .serving {
             guard case .desired(_, _, _, let seen) = hub.rows[child], seen == [Route(node: host.name, epoch: epoch)]
             else { return "readers of \(hub.name) do not find \(child) on \(host.name)" }
+        }
+        return nil
+    }
+
+    private func fault(of child: ChildID, _ arguments: [UInt8]) -> String? {
+        for hub in hubs {
+            let running = hub.open[child].flatMap { hub.instances[$0] }?.order.child.arguments ?? arguments
+            if running != arguments { return "\(child) runs with \(running)" }
+            let desired = hub.inspect { machine in machine.registry.peek(child).flatMap(machine.registry.child(of:)) }
+            if desired?.arguments != arguments { return "\(hub.name) desires \(child) with other arguments" }
         }
         return nil
     }

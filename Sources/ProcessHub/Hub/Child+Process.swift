@@ -35,7 +35,8 @@ extension Child {
         self.nodes = nodes
         self.revision = revision
         do {
-            self.arguments = try Codec.forArguments.encode(arguments)
+            // An update compares the bytes, so sets and dictionaries are sorted.
+            self.arguments = try Codec.forArguments.encodeInOrder(arguments)
         } catch {
             flaw = "\(error)".capped(bytes: Limits.shownBytes)
         }

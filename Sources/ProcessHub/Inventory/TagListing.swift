@@ -105,7 +105,8 @@ struct TagListing {
                 continue
             }
             if let rows { return rows }
-            throw HubError(lackedBy: member.name, "list the processes with a tag")
+            let why = "node \(member.name) runs ProcessHub 1.6, which cannot list a tag: upgrade it first"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         if Task.isCancelled { try checkStillWanted("the members had answered") }
         if member.service == .draining, !hub.members.contains(where: { $0.name == member.name }) { return nil }
@@ -143,13 +144,5 @@ extension ProcessListing {
         return driver.inspect { machine in
             names.dropFirst().compactMap { machine.registry.censusEntry(of: $0, tag: tag)?.row(of: $0) }
         }
-    }
-}
-
-extension HubError {
-    /// The refusal of something that every member must support.
-    init(lackedBy member: NodeName, _ ability: String) {
-        let why = "node \(member) runs ProcessHub 1.6, which cannot \(ability); upgrade all nodes first"
-        self.init(.invalidConfiguration, why, outcome: .notExecuted)
     }
 }

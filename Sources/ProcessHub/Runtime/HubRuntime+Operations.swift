@@ -16,7 +16,8 @@ extension HubRuntime {
     func start(
         _ children: [Child], _ options: StartOptions, onAnswer: (@Sendable ([ChildAnswer]) -> Void)? = nil
     ) -> OperationTracker {
-        let (accepted, refused) = validated(children, options)
+        let (valid, refused) = validated(children, options)
+        let accepted = options.existing == .update ? valid.map(withCurrentBytesIfEqual) : valid
         let tracker = OperationTracker(children.map(\.id), refusing: refused, onAnswer: onAnswer)
         var options = options
         options.hasInvalidChild = !refused.isEmpty
@@ -170,14 +171,17 @@ extension HubRuntime {
     }
 
     private func sleepers(for lookup: SleeperLookup) async throws -> [ChildID: Sleeper] {
-        if lookup.purpose == .start, storage?.hasSleepers != true { return [:] }
-        if lookup.purpose != .start { try await untilDeclared(lookup.children, atMost: lookup.time / 2) }
+        let isForStart = lookup.purpose == .start || lookup.purpose == .update
+        if isForStart, storage?.hasSleepers != true { return [:] }
+        if !isForStart { try await untilDeclared(lookup.children, atMost: lookup.time / 2) }
         if lookup.purpose == .stop {
             return try await epochsOfSleepers(among: lookup.children, within: lookup.time / 4)
                 .mapValues { Sleeper(epoch: $0) }
         }
         var sleepers: [ChildID: Sleeper] = [:]
-        for sleeper in try await sleeping(lookup.children) {
+        let found = try await sleeping(lookup.children)
+        if lookup.purpose == .update { _ = await wake(found, atMost: lookup.time / 2) }
+        for sleeper in found {
             if lookup.purpose == .wake, !isKnown(sleeper.child.id) { try await wake(sleeper) }
             sleepers[sleeper.child.id] = Sleeper(sleeper.child, epoch: sleeper.epoch)
         }

@@ -92,6 +92,10 @@ final class HubCluster {
     var highestGranted = Epoch.none
     /// The owners, if the authority is to refuse the claims of other nodes.
     var owners: [ChildID: Route]?
+    /// No initializer accepts these.
+    static let refusedArguments: [UInt8] = [0xBA, 0xD]
+    /// What each instance was made from.
+    private(set) var arguments: [InstanceID: [UInt8]] = [:]
     /// The kind `client` cannot be made meanwhile.
     var isOutage = false
     /// Instances fail right after they began if they are on these nodes, or of these children.
@@ -406,7 +410,9 @@ final class HubCluster {
         }
         for order in orders where !node.savingStops.contains(order.instance) {
             if order.leavesState { leaveState(order.instance, node) }
-            if node.husks.contains(order.instance) { leaveState(order.instance, node, isDuplicate: false) }
+            if node.husks.contains(order.instance) || (order.keepsState && node.counts[order.instance] != nil) {
+                leaveState(order.instance, node, isDuplicate: false)
+            }
             end(order.instance, node)
         }
     }
@@ -459,6 +465,7 @@ final class HubCluster {
         guard let state = node.instances.removeValue(forKey: instance) else { return }
         let renamed = InstanceID(child: instance.child, epoch: epoch)
         note(renamed)
+        arguments[renamed] = arguments[instance]
         node.instances[renamed] = state == .suspended ? .suspended : .running
         node.counts[renamed] = node.counts.removeValue(forKey: instance)
     }
@@ -516,6 +523,7 @@ final class HubCluster {
                 doubled.append(instance.child)
             }
             node.instances[instance] = .made
+            arguments[instance] = order.child.arguments
             if order.isStateOnly { node.husks.insert(instance) }
             if order.finishesStop {
                 node.savingStops.append(instance)
@@ -535,6 +543,8 @@ final class HubCluster {
                 }
             }
             switch order.child.kind.rawValue {
+            case _ where order.child.arguments == Self.refusedArguments:
+                post(.instanceFailed(instance, .initializerThrew("arguments")), to: node.name, after: 50_000)
             case "client" where isOutage:
                 post(.instanceFailed(instance, .initializerThrew("no")), to: node.name, after: 50_000)
             case "fail": post(.instanceFailed(instance, .initializerThrew("no")), to: node.name, after: 50_000)

@@ -8,7 +8,7 @@ import Testing
 struct RollBackTests {
     @Test(
         "a rollback does not list the children that existed before",
-        arguments: StartOptions.ExistingPolicy.allCases, [false, true])
+        arguments: [StartOptions.ExistingPolicy.refuse, .keep], [false, true])
     func rollBack(existing: StartOptions.ExistingPolicy, isInvalid: Bool) async throws {
         try await Cluster.run(2) { cluster in
             let hub = cluster.hubs[0]

@@ -52,6 +52,12 @@ enum StartingAndStoppingGuide {
         return room
     }
 
+    static func update(in hub: Hub) async throws {
+        // Doc: StartingAndStopping.md
+        try await hub.start(Room.self, id: "chess", .init(seats: 12), options: .init(existing: .update))
+        // Doc: end
+    }
+
     static func many(in hub: Hub) async throws -> StartResult {
         // Doc: StartingAndStopping.md
         let rooms = (1...1000).map { Child(Room.self, id: "room-\($0)", .init(seats: 8)) }
@@ -113,6 +119,15 @@ struct StartingAndStoppingTests {
             #expect(cluster.hub.knownChild("tea") != nil)
             try await cluster.advance(by: .seconds(1))
             #expect(cluster.hub.knownChild("tea") == nil)
+        }
+    }
+
+    @Test("a running room gets new arguments")
+    func update() async throws {
+        try await withTestCluster(nodes: 1, configure: { $0.processes = [Room.self] }) { cluster in
+            let room = try await cluster.hub.start(Room.self, id: "chess", .init(seats: 2))
+            try await StartingAndStoppingGuide.update(in: cluster.hub)
+            #expect(try await room.seats == 12)
         }
     }
 

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Decides a start with ``StartOptions/ExistingPolicy/update`` whose child exists. The child's host decides it, and not
+// its owner, because only the host knows what the instance was made from. `Hosting+Updating.swift` does the work.
+//
+// Arguments are compared as bytes here. The requester has seen to it that equal values have equal bytes.
+
+extension HubMachine {
+    /// The node that has the child's instance, or will restart it; `nil` if there is none.
+    mutating func host(toUpdate found: Registry.Found) -> NodeName? {
+        guard hub.isRunning(found), let slot = found.slot else { return nil }
+        if let child = hosting.children[slot], child.phase != .given { return hub.node }
+        return hub.activation(of: slot)?.node ?? hub.failures(of: slot)?.host.node
+    }
+
+    /// Begins an update, refuses it, or makes it wait until the child is at rest.
+    ///
+    /// - Returns: `false` if the child has these arguments already.
+    mutating func update(_ slot: Slot, _ item: StartItem, _ request: OperationRequest, _ place: ItemPlace) -> Bool {
+        guard let child = hub.registry.child(of: slot) else { return false }
+        let isAtRest = hosting.updates[slot] == nil && !hosting.isOutdated(slot, &hub)
+        if isAtRest, child.kind == item.child.kind, child.arguments == item.child.arguments { return false }
+        if isAtRest, let fault = refusal(toUpdate: child, slot, to: item.child.kind) {
+            acknowledgements.say(.decided(.failed(fault), stamp: .zero), place, &hub)
+        } else if hub.registry.stamp(of: slot) > request.stamp {
+            acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
+        } else if !rejectsIfTooOld(request, place), !(isAtRest && hosting.beginUpdate(slot, item, request, &hub)) {
+            park(.start([item], .update), of: request, at: slot)
+        }
+        return true
+    }
+
+    private mutating func refusal(toUpdate child: Child, _ slot: Slot, to kind: ProcessKind) -> ChildFault? {
+        if child.kind != kind { return .alreadyStarted(hub.activation(of: slot)) }
+        if hub.settings.declared.contains(child.id) || declarations.contains(child.id) {
+            return .refused(Declarations.refusalOfUpdate)
+        }
+        guard let penalty = hub.penalty(of: slot) else { return nil }
+        return .startFailed(StartFault(penalty.errorCode, penalty.reason), on: hub.node)
+    }
+
+    /// Answers the requester of the child's update, if that has ended.
+    mutating func answerUpdate(of slot: Slot) {
+        hosting.forgetUpdateIfUnsealed(slot, &hub)
+        guard let update = hosting.updates[slot] else { return }
+        var fault: ChildFault?
+        switch update.stage {
+        case .sealing, .restarting, .trying: return
+        case .failed(let reason): fault = reason
+        case .recorded: break
+        }
+        hosting.updates[slot] = nil
+        guard let chunk = open(update.request) else { return }
+        let place = ItemPlace(chunk: chunk, place: update.item.place)
+        if let fault { return acknowledgements.say(.decided(.failed(fault), stamp: .zero), place, &hub) }
+        let position = hub.registry.replicateAgain(slot).number
+        hub.decided.set(.starting(stamp: update.stamp, position: position, isOurs: false), of: place, slot: slot)
+        acknowledgements.watch(slot, place, &hub)
+    }
+}
