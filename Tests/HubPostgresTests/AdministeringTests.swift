@@ -48,7 +48,8 @@
             let entry = await refusal(of: "insert into process_hub_entries values (1, '')", as: web, in: database)
             #expect(entry.contains(byRowSecurity ? "row-level security" : "denied"))
             if format > 3 {
-                #expect(try await database.execute("set role \(reports); select key from process_hub_entities") == "a")
+                let parcels = "set role \(reports); select key from process_hub_entities where kind = 'Parcel'"
+                #expect(try await database.execute(parcels) == "a")
             }
         }
 
@@ -161,6 +162,22 @@
             try await old.load(format: format)
             for database in [old, new] { try await database.execute(SchemaScript.text()) }
             #expect(try await catalog(of: old) == catalog(of: new))
+        }
+
+        @Test("new tables have all that a node of 1.6 calls or looks for", .live)
+        func rollback() async throws {
+            // 1.6 calls `process_hub_write…` only if it lacks `process_hub_put`.
+            let sought = """
+                select concat(oid::regprocedure, pg_get_function_result(oid), position('_fenced' in prosrc) > 0)
+                from pg_proc where proname like 'process_hub_%' and proname not like 'process_hub_write%'
+                union all select version::text from process_hub_schema order by 1
+                """
+            let (old, new) = (try await TestDatabase(), try await TestDatabase())
+            try await old.load(format: 8)
+            _ = try await PostgresStore.postgres(new.address).write([Self.state("x", 1)])
+            #expect(try await old.execute(sought) == new.execute(sought))
+            // And the tables of 1.6 need no revision.
+            #expect(try await PostgresStore.postgres(old.addModestRole()).write([Self.state("x", 1)]).isEmpty)
         }
 
         @Test("revisions that logical replication has only recorded do not count", .live, arguments: [4, 5])
