@@ -29,18 +29,22 @@ struct Preparation: Equatable, Sendable {
 
 extension Requests {
     mutating func needsPreparation(_ work: AskedOperation.Work, _ hub: inout HubContext) -> Bool {
-        let settings = hub.settings
         switch work {
         case .start(_, let options):
             if options.isWake { return false }
             if options.mayBeAsleep || hub.restore.phase == .opening { return true }
-        case .stop:
-            if settings.registry.isRecorded || settings.savedKinds != nil || !settings.declared.isEmpty { return true }
+        case .stop: if keepsTurns(work, hub.settings) || !hub.settings.declared.isEmpty { return true }
         case .change(let item):
             if hub.mayBeHidden(item.child), hub.listedSlot(of: item.child) == nil { return true }
         case .undo: return false
         }
         return !turns.isEmpty && (0..<work.count).contains { turns[work.id(at: $0)] != nil }
+    }
+
+    /// Whether the next operation on a child must wait until this one is answered. A stop that may erase a state can be
+    /// repeated, and is decided by the child's host instead of its owner.
+    private func keepsTurns(_ work: AskedOperation.Work, _ settings: HubSettings) -> Bool {
+        if case .stop = work { settings.registry.isRecorded || settings.savedKinds != nil } else { false }
     }
 
     mutating func prepare(_ operation: AskedOperation, _ hub: inout HubContext) {
@@ -102,6 +106,8 @@ extension Requests {
         if let fault { return fail(number, fault, &hub) }
         if end < work.count { return runnable.append(number) }
         if preparation.unlisted.isEmpty { return found([:], for: number, &hub) }
+        // A change waits for a wake, and the child's initializer may itself wait for an operation on the child.
+        if case .change = work { endTurns(of: preparation.operation) }
         hub.step.lookUp(preparation.operation.lookup(of: preparation.unlisted, chunk: nil, at: hub.now))
     }
 
@@ -139,9 +145,7 @@ extension Requests {
         var operation = preparation.operation
         operation.take(preparation.sleepers)
         operation.refuseStarts(during: hub.restore, on: hub.node)
-        // A stop keeps its turn until it is answered, because it may be repeated, or decided by another node than the
-        // next operation.
-        if case .stop = operation.work {} else { endTurns(of: operation) }
+        if !keepsTurns(operation.work, hub.settings) { endTurns(of: operation) }
         begin(operation, &hub)
     }
 

@@ -79,6 +79,16 @@ struct SleeperLookupTests {
         #expect(cluster.lookups.map(\.purpose) == [.wake, .wake])
     }
 
+    @Test("an update that waits for a wake does not hold back one that the child's initializer may make")
+    func changeDuringWake() {
+        store("c")
+        cluster.lookupTime = .seconds(5)
+        let first = cluster.ask("a") { .changeAsked($0, "c", metadata: nil, tags: ["t"], deadline: .seconds(10)) }
+        cluster.run(.seconds(1))
+        let second = cluster.ask("a") { .changeAsked($0, "c", metadata: [:], tags: nil, deadline: .seconds(1)) }
+        #expect(outcome(of: second, "c")?.isFailure == false && cluster.finished[first] == nil)
+    }
+
     @Test("a child that stays asleep is looked up with pauses, until the deadline")
     func pauses() {
         cluster.stored["c"] = Sleeper(epoch: .none)
