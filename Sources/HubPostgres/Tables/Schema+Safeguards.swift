@@ -47,7 +47,7 @@ extension Schema {
     private static let indexing = """
         create or replace function process_hub_index()
         returns trigger language plpgsql
-        set search_path from current \(keptPlans) as $$
+        set search_path from current set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$
         declare
             _old text[] := '{}'; _new text[] := '{}'; _item text; _scope bigint;
         begin
