@@ -14,6 +14,8 @@ enum PlantedErasureBug: String {
     case awaitsLocalTombstone = "erase-after-join"
     /// A restore delivers every send of the backup.
     case repeatsSends = "restore-without-receiver"
+    /// A stop believes an owner that does not know an entity, although that has only just fallen asleep.
+    case missesSleeper = "stop-races-sleep"
 }
 
 private final class Planter: Meddler {
@@ -36,6 +38,10 @@ private final class Planter: Meddler {
     func handle(
         _ event: HubEvent, at now: Instant, seat: Int, by machine: inout HubMachine, into effects: inout [HubEffect]
     ) {
+        var event = event
+        if bug == .missesSleeper, case .lookedUp(let lookup, _) = event, lookup.chunk != nil {
+            event = .lookedUp(lookup, .success([:]))
+        }
         machine.handle(event, at: now, into: &effects)
         for place in effects.indices where bug == .awaitsLocalTombstone {
             guard case .send(.operation(.asked(var request)), let peer) = effects[place],
@@ -51,8 +57,11 @@ private final class Planter: Meddler {
 @Suite("PlantedErasureBug", .serialized, .computing)
 struct PlantedErasureBugTests {
     @Test(
-        "each planted bug of erasing and restoring fails its scenario", .needs(.fullRun),
-        arguments: [(.answersReturn, .erased), (.awaitsLocalTombstone, .unserved), (.repeatsSends, .twice)]
+        "each planted bug of stopping, erasing and restoring fails its scenario", .needs(.fullRun),
+        arguments: [
+            (.answersReturn, .erased), (.awaitsLocalTombstone, .unserved), (.repeatsSends, .twice),
+            (.missesSleeper, .outcome),
+        ]
             as [(PlantedErasureBug, Violation.Rule)])
     func found(bug: PlantedErasureBug, rule: Violation.Rule) throws {
         var script = try Script(SimulationFiles.scenario("\(bug.rawValue).txt"))
