@@ -34,8 +34,9 @@ final class RunningNode: Sendable {
     /// Starts it; ``address()`` waits until it listens.
     init(_ name: String, in town: Town, seeds: [String] = [], _ more: [String] = []) async throws {
         self.name = name
-        let place = ["--name", name, "--cluster", town.cluster, "--status", town.directory.path]
-        let flags = place + ["--log-level", "info"] + seeds.flatMap { ["--seed", $0] } + more
+        let usual = ["--name": name, "--cluster": town.cluster, "--status": town.directory.path, "--log-level": "info"]
+        let flags =
+            usual.filter { !more.contains($0.key) }.flatMap { [$0, $1] } + seeds.flatMap { ["--seed", $0] } + more
         process = try await RunningProgram([Program.url.path, "node"] + flags, printing: .apart)
     }
 

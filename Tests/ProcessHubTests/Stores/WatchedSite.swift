@@ -54,7 +54,10 @@ struct WatchedSite: BackupSite {
     }
 
     func compare(_ batch: [UInt8], with hub: HubID, as restore: UInt64?) async throws -> RestoreComparison {
-        try await site.compare(batch, with: hub, as: leavesOpen ? nil : restore)
+        var comparison = try await site.compare(batch, with: hub, as: leavesOpen ? nil : restore)
+        // An open hub sets nothing aside, so it needs no room.
+        if leavesOpen { comparison.processes = [] }
+        return comparison
     }
 
     func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {
