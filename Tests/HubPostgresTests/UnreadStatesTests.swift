@@ -81,6 +81,8 @@
                 $0.activities = [Wait.self]
                 $0.store = .postgres(meter)
                 $0.allowsTransactions = transactions
+                // The meter knows a state by its size, and the record of one with differences is small.
+                $0.savesDifferences = false
             } body: {
                 try await body($0, meter, database)
             }
