@@ -6,13 +6,16 @@ import Testing
 
 @Suite("Watches", .serialized, .computing)
 struct WatchesTests {
+    private static let names: [NodeName] = ["a", "b", "c"]
     private static let child = Child(id: "x", kind: "ok")
 
     /// Three nodes, of which `a` runs the child.
     private func cluster(_ change: (inout HubSettings) -> Void = { _ in }) -> HubCluster {
-        var settings = HubSettings()
-        change(&settings)
-        let cluster = HubClusterTests().cluster(3, settings)
+        let cluster = HubCluster()
+        change(&cluster.settings)
+        for name in Self.names { cluster.boot(name) }
+        cluster.view(of: Self.names)
+        cluster.run(.seconds(2))
         cluster.start([Self.child], on: "a")
         cluster.run(.seconds(1))
         _ = cluster.ask("a") { .moveAsked($0, "x", to: "a", deadline: .seconds(5)) }
@@ -64,7 +67,7 @@ struct WatchesTests {
         cluster.run(.seconds(1))
         cluster.watch(start, on: "c")
         cluster.run(.milliseconds(50))
-        #expect(HubClusterTests.names.prefix(3).map(cluster.ends) == [[.stopped], [.unknown], [.unknown]])
+        #expect(Self.names.map(cluster.ends) == [[.stopped], [.unknown], [.unknown]])
     }
 
     @Test("a closed watch is not reported, and another of the same start is")
