@@ -390,8 +390,8 @@ extension HubEffectHandler {
 
 /// Holds the callback that posts events to the machine.
 private final class MachineLink: Sendable {
-    private let callback = Mutex<(@Sendable (HubEvent) -> Void)?>(nil)
+    private let callback = Mutex<Callback<HubEvent>?>(nil)
 
-    func bind(_ post: (@Sendable (HubEvent) -> Void)?) { callback.withLock { $0 = post } }
+    func bind(_ post: (@Sendable (HubEvent) -> Void)?) { callback.withLock { $0 = post.map(Callback.init) } }
     func post(_ event: HubEvent) { callback.withLock { $0 }?(event) }
 }
