@@ -104,6 +104,6 @@ struct CopySourceTests {
         source.acknowledged(1, by: "c")
         #expect(source.next(at: now).dismissed == ["b"] && source.isCopied(3) && source.nodes == ["c"])
         source.choose([], present: [])
-        #expect(source.isCopied(9) && source.next(at: now).isEmpty)
+        #expect(source.isCopied(9) && source.next(at: now) == CopySource.Step())
     }
 }
