@@ -126,6 +126,10 @@ package struct HubMachine: Machine, Equatable {
         finishStep(into: &effects)
     }
 
+    private mutating func ask(_ id: OperationID, _ change: ChangeItem, by deadline: Duration) {
+        requests.ask(id, .change(change), deadline: deadline, &hub)
+    }
+
     private mutating func take(_ event: HubEvent) {
         switch event {
         case .recalled(let records, let members, let hasStates):
@@ -150,15 +154,13 @@ package struct HubMachine: Machine, Equatable {
             let work = AskedOperation.Work.stop(children, leavesKeys: options.leavesKeys, origin: options.origin)
             requests.ask(id, work, deadline: options.deadline, chain: options.chain, &hub)
         case .changeAsked(let id, let child, let metadata, let tags, let deadline):
-            let item = ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags)
-            requests.ask(id, .change(item), deadline: deadline, &hub)
-        case .moveAsked(let id, let child, let node, let deadline):
-            requests.ask(id, .change(ChangeItem(moving: child, to: node)), deadline: deadline, &hub)
+            ask(id, ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags), by: deadline)
+        case .moveAsked(let id, let child, let node, let end): ask(id, ChangeItem(moving: child, to: node), by: end)
         case .temporaryPinAsked(let id, let child, let node, let deadline):
-            requests.ask(id, .change(ChangeItem(moving: child, to: node, isTemporary: true)), deadline: deadline, &hub)
+            ask(id, ChangeItem(moving: child, to: node, isTemporary: true), by: deadline)
         case .restartAsked(let id, let child, let isFresh, let deadline):
             forgive(child, withKind: true)
-            requests.ask(id, .change(ChangeItem(restarting: child, isFresh: isFresh)), deadline: deadline, &hub)
+            ask(id, ChangeItem(restarting: child, isFresh: isFresh), by: deadline)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
         case .lookedUp(let lookup, let result): requests.lookedUp(lookup, result, &hub)
         case .restoreChanged(let status):

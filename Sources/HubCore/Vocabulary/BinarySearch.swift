@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-extension RandomAccessCollection where Index == Int {
+extension RandomAccessCollection where Indices == Range<Int> {
     /// The first index whose element satisfies `isBeyond`, or `endIndex`. No later element may fail to satisfy it.
     @inlinable
     package func partitioningIndex(where isBeyond: (Element) -> Bool) -> Int {

@@ -57,10 +57,7 @@ extension HubMessage {
             case .load(let load):
                 writer.u8(Tag.load.rawValue)
                 writer.u64(load.bitPattern)
-            case .declares(let children):
-                writer.u8(Tag.declares.rawValue)
-                try writer.rowCount(children.count)
-                try writer.names(children)
+            case .declares(let children): try Self.encode(.declares, children, into: &writer)
             case .copy(let message):
                 writer.u8(Tag.copy.rawValue)
                 try message.encode(into: &writer)
@@ -84,10 +81,7 @@ extension HubMessage {
             case .hashRange(let news):
                 writer.u8(Tag.hashRange.rawValue)
                 try news.encode(into: &writer)
-            case .follows(let children):
-                writer.u8(Tag.follows.rawValue)
-                try writer.rowCount(children.count)
-                try writer.names(children)
+            case .follows(let children): try Self.encode(.follows, children, into: &writer)
             case .saving(let report):
                 writer.u8(Tag.saving.rawValue)
                 writer.u8(report.rawValue)
@@ -105,6 +99,12 @@ extension HubMessage {
                 writer.u8(tag)
             }
         }
+    }
+
+    private static func encode(_ tag: Tag, _ children: [ChildID], into writer: inout ByteWriter) throws(WireFault) {
+        writer.u8(tag.rawValue)
+        try writer.rowCount(children.count)
+        try writer.names(children)
     }
 
     private static func encode(_ tag: Tag, _ lists: [[ProcessKind]], into writer: inout ByteWriter) throws(WireFault) {
