@@ -24,13 +24,17 @@ private distributed actor Bell: Handover {
     func alterHandoverState(_ received: Int) { rings = received }
 }
 
+private distributed actor Rope: HubProcess {
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+}
+
 @Suite("Broadcast", .live)
 struct BroadcastTests {
     private func withBells(
         _ count: Int, store: (any HubStore)? = nil, _ body: (TestCluster) async throws -> Void
     ) async throws {
         try await withTestCluster(store: store == nil ? .none : .shared) {
-            $0.processes = [Bell.self, Room.self]
+            $0.processes = [Bell.self, Rope.self]
             if let store { $0.store = store }
         } body: { cluster in
             let bells = (0..<count).map { Child(Bell.self, id: "bell-\($0)", tags: ["tower"]) }
@@ -65,11 +69,11 @@ struct BroadcastTests {
     func failures() async throws {
         try await withBells(2) { cluster in
             try await cluster.hub.start(Bell.self, id: "cracked", tags: ["tower"])
-            try await cluster.hub.start(Room.self, id: "room", .init(seats: 1), tags: ["tower"])
+            try await cluster.hub.start(Rope.self, id: "rope", tags: ["tower"])
             try await cluster.hub.update("bell-1", tags: [])
             let result = try await ring(cluster.hub(on: "b"))
             #expect(result.values == ["bell-0": 1])
-            #expect(Set(result.failures.keys) == ["cracked", "room"] && codes(result)["room"] == .wrongKind)
+            #expect(Set(result.failures.keys) == ["cracked", "rope"] && codes(result)["rope"] == .wrongKind)
             #expect(throws: (any Error).self) { try result.get() }
         }
     }
@@ -106,14 +110,14 @@ struct BroadcastTests {
             }.get()
             #expect(running.withLock { $0.most } <= 3)
 
-            let began = Logbook()
+            let began = Mutex(0)
             let task = Task {
                 try await hub.broadcast(tagged: "tower", as: Bell.self, concurrency: 1) { _ in
-                    began.add("call")
+                    began.withLock { $0 += 1 }
                     try? await Task.sleep(for: .seconds(3_600))
                 }
             }
-            try await eventually { began.lines.count == 1 }
+            try await eventually { began.withLock { $0 } == 1 }
             task.cancel()
             let result = try await task.value
             #expect(result.values.count == 1 && result.failures.count == 11)

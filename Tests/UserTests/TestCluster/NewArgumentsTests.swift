@@ -43,6 +43,10 @@ private distributed actor Till: Replicated {
     }
 }
 
+private distributed actor Shelf: HubProcess {
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+}
+
 @Suite("New arguments", .live)
 struct NewArgumentsTests {
     private static let update = StartOptions(deadline: .seconds(60), existing: .update)
@@ -181,12 +185,12 @@ struct NewArgumentsTests {
     @Test("another kind, a declared child and a rollback are refused")
     func refusals() async throws {
         try await withTestCluster(nodes: 2) {
-            $0.processes = [Till.self, Room.self]
+            $0.processes = [Till.self, Shelf.self]
             $0.children = [Child(Till.self, id: "t", .init(price: 1))]
         } body: { cluster in
-            try await cluster.hub.start(Room.self, id: "room", .init(seats: 1))
+            try await cluster.hub.start(Shelf.self, id: "shelf")
             for (id, policy, words) in [
-                ("room", .continue, "already started"), ("t", .continue, "raise its revision"),
+                ("shelf", .continue, "already started"), ("t", .continue, "raise its revision"),
                 ("new", .rollBack, "cannot be rolled back"),
             ] as [(ChildID, StartOptions.FailurePolicy, String)] {
                 let options = StartOptions(onFailure: policy, existing: .update)
