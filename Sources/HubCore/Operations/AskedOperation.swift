@@ -140,7 +140,7 @@ package struct OpenChunk: Hashable, Sendable {
         case waiting
         /// Its owner did not know it, so it is looked up in the stores. → waiting, unseen
         case missed
-        /// Answered, but not yet visible in this node's registry. → done
+        /// Answered, but not yet visible in this node's registry. → done, or waiting for an update
         case unseen(ChildOutcome, Stamp)
         case done
     }
@@ -320,6 +320,15 @@ extension AskedOperation {
             case .unseen(let outcome, let stamp) = open[position].items[Int(place)]
         else { return nil }
         return (outcome, stamp)
+    }
+
+    /// Has an update ask again for the children whose answers are not visible here. Their host may have crashed after
+    /// it answered, and before it sent the new entry.
+    mutating func forgetUnseenUpdates() {
+        guard case .start(_, let options) = work, options.existing == .update else { return }
+        for position in open.indices {
+            open[position].items = open[position].items.map { $0 == .done ? .done : .waiting }
+        }
     }
 
     /// The children that can fall asleep, and whose answers are not yet visible in this node's registry.

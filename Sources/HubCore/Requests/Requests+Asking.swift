@@ -298,6 +298,7 @@ extension Requests {
     mutating func retryOpenChunks(_ hub: inout HubContext) {
         guard hub.acts else { return }
         for number in asked.keys.sorted() where isAsked(number, { !$0.open.isEmpty }) {
+            asked[number]?.forgetUnseenUpdates()
             asked[number]?.hurry(at: hub.now)
             runnable.append(number)
         }
