@@ -19,7 +19,8 @@ public struct Child: Hashable, Sendable {
     public var shutdown: Duration
     /// The preferred nodes, for distributions that use them. For a child that was placed before, its recorded nodes.
     public var nodes: [NodeName] = []
-    /// The revision of a declared child. The highest revision that any member declares replaces the running one.
+    /// The revision of a declared child. The highest revision that any member declares replaces the running one. An
+    /// update raises that of a child with an idle time.
     public var revision = 0
     /// How long the child may go without a call before it sleeps. The next call wakes it. If `nil`, the child runs
     /// until it is stopped.
@@ -44,6 +45,17 @@ public struct Child: Hashable, Sendable {
         self.tags = tags
         self.restart = restart
         self.shutdown = shutdown
+    }
+}
+
+extension Child {
+    /// This child after an update. Only its state says what a sleeper's arguments are, so a higher revision marks them
+    /// as newer than those of an old desired entry.
+    func with(arguments: [UInt8]) -> Child {
+        var child = self
+        child.arguments = arguments
+        if idle != nil, arguments != self.arguments, revision < .max { child.revision += 1 }
+        return child
     }
 }
 
@@ -87,6 +99,9 @@ extension StartFault {
 
     /// The start used the caller's specification, but needs the stored one. The caller looks that up, and retries.
     package static let wrongSpeculation = StartFault(.startFailed, "its stored specification is needed")
+
+    /// The stored specification of a child that may sleep has a higher revision than its desired entry.
+    package static let outdatedSpecification = StartFault(.startFailed, "its stored specification is newer")
 
     /// The node has refused or dropped the wake because it is overloaded. The process itself has not failed.
     package init(_ bottleneck: Bottleneck) { self = Self.refusedWakes[Int(bottleneck.rawValue)] }

@@ -143,7 +143,7 @@ extension Hosting {
         order.state = kept?.state
         order.isFresh = hosted.isFresh
         hub.registry.noteNewArguments(false, slot)
-        if !updates.isEmpty { tryUpdate(slot, in: &order, &hub) }
+        if !updates.isEmpty { tryUpdate(index, slot, in: &order, &hub) }
         hub.step.start(order)
     }
 

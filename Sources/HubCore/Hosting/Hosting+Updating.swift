@@ -87,13 +87,15 @@ extension Hosting {
     }
 
     /// Puts the new arguments into the order for the child's next instance, if an update still waits for one.
-    mutating func tryUpdate(_ slot: Slot, in order: inout StartOrder, _ hub: inout HubContext) {
+    mutating func tryUpdate(_ index: UInt32, _ slot: Slot, in order: inout StartOrder, _ hub: inout HubContext) {
         guard let update = updates[slot], update.stage == .restarting || update.stage == .trying else { return }
         guard hub.now < update.deadline, !order.isStateOnly, update.since == hub.registry.since(of: slot) else {
             return updates[slot] = nil
         }
         updates[slot]?.stage = .trying
-        order.child.arguments = update.item.child.arguments
+        order.child = order.child.with(arguments: update.item.child.arguments)
+        order.isForUpdate = true
+        children.change(index) { [revision = order.child.revision] in $0.revision = revision }
         order.deadline = max(order.deadline, hub.now.duration(to: update.deadline))
     }
 
@@ -101,13 +103,13 @@ extension Hosting {
     /// instance is outdated instead, and is replaced.
     mutating func recordUpdate(_ slot: Slot, _ hub: inout HubContext) {
         guard let update = updates[slot], update.stage == .trying else { return }
-        guard var child = hub.registry.child(of: slot), hub.registry.since(of: slot) == update.since,
+        guard let child = hub.registry.child(of: slot)?.with(arguments: update.item.child.arguments),
+            hub.registry.since(of: slot) == update.since,
             hub.registry.stamp(of: slot) < update.stamp
         else {
             updates[slot] = nil
             return hub.registry.noteNewArguments(true, slot)
         }
-        child.arguments = update.item.child.arguments
         // The entry names no operation. It would count as that operation's start, which a failure rolls back.
         let entry = DesiredChild(
             id: child.id, stamp: update.stamp, since: update.since, operationID: RequestID(node: hub.incarnation),
@@ -123,7 +125,7 @@ extension Hosting {
     ///
     /// - Returns: whether it was.
     mutating func failUpdate(_ index: UInt32, _ slot: Slot, _ fault: StartFault, _ hub: inout HubContext) -> Bool {
-        guard updates[slot]?.stage == .trying else { return false }
+        guard updates[slot]?.stage == .trying, fault != .outdatedSpecification else { return false }
         finishUpdate(slot, .failed(.startFailed(fault, on: hub.node)), &hub)
         restart(index, &hub)
         return true

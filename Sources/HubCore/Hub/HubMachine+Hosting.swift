@@ -41,7 +41,7 @@ extension HubMachine {
     private enum Remedy {
         /// The instance was only started to save a stop, which decides what comes next.
         case leaveToStop
-        /// The start used a caller's specification, and the stored one differs.
+        /// The start used a caller's specification or an outdated one, and the stored one differs.
         case lookUpSpecification
         /// The reason for the failure no longer holds.
         case startAgain
@@ -52,6 +52,7 @@ extension HubMachine {
 
     private mutating func remedy(for fault: StartFault, of child: ChildID, _ index: UInt32, _ slot: Slot) -> Remedy {
         if hub.stops[child] != nil { return .leaveToStop }
+        if fault == .outdatedSpecification { return .lookUpSpecification }
         if fault == .wrongSpeculation {
             // Another member may have registered the child meanwhile, so that its true specification is known.
             return hub.registry.exposure(of: slot).isSpeculative ? .lookUpSpecification : .startAgain

@@ -71,7 +71,7 @@ extension HubMachine {
             || (hub.registry.desired(of: slot) != nil && !hub.registry.hasLocalTombstone(slot))
     }
 
-    /// Puts an unregistered child that has no instance to sleep. Its requesters look up the stored specification, and
+    /// Puts a child that has no instance to sleep. Its requesters look up the stored specification, and
     /// start that.
     mutating func refuteSpeculation(_ slot: Slot) {
         for item in hub.decided.watchers(of: slot) {

@@ -91,9 +91,19 @@ extension StartOrder {
 }
 
 extension StartOrder {
+    /// Why the start must fail and use the stored specification instead, if it must.
+    package func refutation(by recovery: Recovery?) -> StartFault? {
+        if isSpeculationRefuted(by: recovery) { return .wrongSpeculation }
+        // A sleep is not replicated for long. So a node that was away may bring back an entry from before an update.
+        guard child.idle != nil, !isStateOnly, case .run(let copy?, _, _)? = recovery, let stored = copy.child,
+            stored.revision > child.revision
+        else { return nil }
+        return .outdatedSpecification
+    }
+
     /// Whether a speculative start must fail. Such a start uses the caller's specification before the stored one is
     /// read. It fails if the two differ, if the copies cannot be read, or if the child was stopped meanwhile.
-    package func isRefuted(by recovery: Recovery?) -> Bool {
+    private func isSpeculationRefuted(by recovery: Recovery?) -> Bool {
         guard let speculation else { return false }
         guard let recovery else { return true }
         if case .unreachable = recovery { return true }

@@ -29,8 +29,7 @@ extension AskedOperation {
                 if options.existing == .refuse || stored.kind != child.kind {
                     refused[index] = .alreadyStarted(sleeper.route)
                 } else if child.idle == nil || !isRevised {
-                    children[index] = stored
-                    if options.existing == .update { children[index].arguments = child.arguments }
+                    children[index] = options.existing == .update ? stored.with(arguments: child.arguments) : stored
                     options.sleepers[child.id] = Epoch.none
                 }
             }

@@ -25,6 +25,8 @@ package struct StartOrder: Equatable, Sendable {
     package var state: HandedState?
     /// If the previous instance has failed, what it saved only at its end is not used.
     package var isFresh = false
+    /// The arguments are new. If the instance cannot start, the child goes on with its state and its old ones.
+    package var isForUpdate = false
     package var role = Role.active
     /// Set if `child` is a caller's guess, and the stored specification is not read yet. The start fails if they
     /// differ.

@@ -29,9 +29,9 @@ extension HostedHub {
     ///
     /// - Returns: whether the instance may be made.
     func checkSpeculation(of number: UInt64, _ recovery: Recovery) -> Bool {
-        guard let order = instances[number]?.order, order.isRefuted(by: recovery) else { return true }
+        guard let fault = instances[number]?.order.refutation(by: recovery) else { return true }
         world.coverage.reach(.systemState(.wrongSpeculation))
-        post(.startFailed(.wrongSpeculation), to: number)
+        post(.startFailed(fault), to: number)
         return false
     }
 

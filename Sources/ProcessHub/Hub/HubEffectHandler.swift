@@ -110,7 +110,9 @@ final class HubEffectHandler: Sendable {
         ) { report in
             // These failures are routine, so hooks and operators are not told: a wake has guessed the specification
             // wrongly, or was refused under load.
-            if case .failed(_, let fault) = report, fault == .wrongSpeculation || fault.bottleneck != nil {
+            if case .failed(_, let fault) = report,
+                fault == .wrongSpeculation || fault == .outdatedSpecification || fault.bottleneck != nil
+            {
                 return state.post(HubEvent(report))
             }
             hooks.note(report)

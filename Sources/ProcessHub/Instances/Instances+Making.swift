@@ -214,7 +214,8 @@ extension Instances {
         if start?.state == nil, let failure = await refusal(ofNew: instance, info) { return .stateRefused(failure) }
         if let state = start?.state {
             if let failure = await give(state, to: instance, as: turn) {
-                logRefusedState(failure, of: instance, isRetried: order.cause == .restart && !order.isFresh)
+                logRefusedState(
+                    failure, of: instance, isRetried: order.cause == .restart && !order.isFresh && !order.isForUpdate)
                 return .stateRefused(failure)
             }
         } else if instance.kind.systemState.isJournaled {
@@ -318,7 +319,7 @@ extension Instances {
         let recovery = mayHaveState ? await copies.recover(found.activating(child)) : nil
         // The start's deadline cancels this task before it reports the failure.
         if !Task.isCancelled { instance.awaitsState.store(false, ordering: .relaxed) }
-        if order.isRefuted(by: recovery) { return .wrongSpeculation }
+        if let fault = order.refutation(by: recovery) { return fault }
         if let recovery, let (why, epoch) = found.take(recovery) {
             if let epoch { instance.owner.report(.outdated(order.instance, by: epoch)) }
             return StartFault(.startFailed, why)

@@ -108,7 +108,7 @@ struct TagListing {
             let why = "node \(member.name) runs ProcessHub 1.6, which cannot list a tag: upgrade it first"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
-        if Task.isCancelled { try checkStillWanted("the members had answered") }
+        try checkStillWanted("node \(member.name) had said which processes have the tag \(tag)")
         if member.service == .draining, !hub.members.contains(where: { $0.name == member.name }) { return nil }
         let why = "node \(member.name) does not say which processes have the tag \(tag)"
         throw HubError(.partitioned, "\(why); try again when it answers or is no member", outcome: .notExecuted)

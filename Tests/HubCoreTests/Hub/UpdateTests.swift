@@ -134,6 +134,26 @@ struct UpdateTests {
         #expect(cluster.counts(of: "x") == [1])
     }
 
+    @Test("an update raises a sleeper's revision, and an entry from before it falls asleep instead of starting")
+    func sleeper() throws {
+        let cluster = HubClusterTests().cluster(3)
+        var old = Child(id: "x", kind: "heavy", arguments: [1])
+        old.idle = .seconds(60)
+        cluster.start([old], on: "a")
+        cluster.run(.seconds(2))
+        #expect(HubCluster.started(outcome(cluster, of: ask(cluster, [2], kind: "heavy"))))
+        let new = try #require(entries(cluster)[0].child)
+        #expect(new.revision == 1 && cluster.arguments.count == 2)
+
+        let host = cluster[cluster.hosts(of: "x")[0]]
+        _ = cluster.ask(host.name) { .restartAsked($0, "x", deadline: .milliseconds(50)) }
+        cluster.run(.milliseconds(100))
+        let starting = try #require(host.instances.first { $0.value == .made }).key
+        cluster.post(.instanceFailed(starting, .outdatedSpecification), to: host.name)
+        cluster.run(.milliseconds(50))
+        #expect(cluster.desiredEntries(for: ["x"]).isEmpty && host.erased.isEmpty)
+    }
+
     @Test("two updates at once both end, and all agree on one of them")
     func concurrent() {
         let cluster = cluster("heavy")

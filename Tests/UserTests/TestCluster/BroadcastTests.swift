@@ -35,7 +35,10 @@ struct BroadcastTests {
     ) async throws {
         try await withTestCluster(store: store == nil ? .none : .shared) {
             $0.processes = [Bell.self, Rope.self]
-            if let store { $0.store = store }
+            if let store {
+                $0.store = store
+                $0.partition = .majority
+            }
         } body: { cluster in
             let bells = (0..<count).map { Child(Bell.self, id: "bell-\($0)", tags: ["tower"]) }
             try await cluster.hub(on: "a").start(bells, options: .init(deadline: .seconds(60))).result.get()
@@ -126,7 +129,7 @@ struct BroadcastTests {
             let late = await #expect(throws: HubError.self) {
                 try await withCallDeadline(.zero) { try await ring(hub) }
             }
-            #expect(late?.outcome == .notExecuted)
+            #expect(late?.code == .deadlineExceeded && late?.outcome == .notExecuted)
         }
     }
 
