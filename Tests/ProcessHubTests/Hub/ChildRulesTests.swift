@@ -83,13 +83,14 @@ struct ChildRulesTests {
 
     @Test("under roll-back one bad child keeps all others from being started")
     func rollBack() async throws {
-        let hub = try Hub("h", on: testNode("a")) { $0.processes = [Bench.self] }
-        let children = [Self.child("good"), Self.child("bad", tags: [""])]
-        let result = try await hub.start(children, options: .init(onFailure: .rollBack)).result
-        #expect(result.errors.map(\.child) == ["bad"] && result.started.isEmpty)
-        #expect(result.rolledBack == ["good"] && result.status == .failed)
-        let error = await failure { try result.get() }
-        #expect(error?.code == .invalidName && error?.outcome == .notExecuted)
+        try await Cluster.run(1) { cluster in
+            let children = [Self.child("good"), Self.child("bad", tags: [""])]
+            let result = try await cluster.hubs[0].start(children, options: .init(onFailure: .rollBack)).result
+            #expect(result.errors.map(\.child) == ["bad"] && result.started.isEmpty)
+            #expect(result.rolledBack == ["good"] && result.status == .failed)
+            let error = await failure { try result.get() }
+            #expect(error?.code == .invalidName && error?.outcome == .notExecuted)
+        }
     }
 
     @Test("a change that breaks a limit changes nothing")
