@@ -32,13 +32,16 @@ extension DurabilityMachine {
             return
         }
         // The peer may drop its copy only when the state that dominates it would survive this node.
+        // Any snapshot of this instance will do, so it is enough that each replica has acknowledged one.
         guard stream.isLatestReplicated || stream.source.isCopied(0) else { return }
         if peer == node { replicaCache.dropPossibleFork(of: stream.child.id, at: copy.point) }
         send(.dominated(stream.child.id, copy.point), to: peer)
     }
 
-    /// Restarts the instance if the offered state wins. Otherwise that state is resolved by a fence that asks nobody,
-    /// unless one is open already.
+    /// Restarts the instance if the offered state, its only rival, wins. Otherwise the loser is merged or set aside.
+    ///
+    /// That is the last step of a fence, so one is opened that begins there, without asking anybody. A fence that is
+    /// open already has been given the state, and will do the same.
     private mutating func resolve(possibleFork copy: FoundCopy, _ stream: inout SnapshotStream) {
         guard let lineage = stream.lineage, let choice = victory(of: stream, over: [copy], among: [copy]) else {
             return outdate(&stream)

@@ -9,7 +9,7 @@ package struct Lineage: Hashable, Sendable {
     package var id: ID
     /// The era of the ``ReplicaStoreRoster``, the list of nodes that may have states, when the lineage began.
     package var era: Stamp
-    /// The lineages that this one took over from, the most useful first.
+    /// The lineages that this one took over from, the most recently added first. A long list loses its end.
     package var earlier: [Point]
     /// Set as long as the state has not changed since this point, and so has no updates of its own.
     package var unchangedSince: Point?
@@ -25,9 +25,10 @@ package struct Lineage: Hashable, Sendable {
     }
 
     package struct ID: Hashable, Sendable {
-        /// The epoch in which the lineage began, or the era for a lineage that began with no state.
+        /// The epoch in which the lineage began. Lineages that began with no state have the era here instead, so that
+        /// all empty starts of one era count as the same beginning.
         package var stamp: Stamp
-        /// Tells apart the lineages that began in one epoch.
+        /// 0 for the lineage that an instance begins with. It counts up as the running instance branches off others.
         package var number: UInt32
         /// How many nodes hold a state of this lineage before a synchronous call is acknowledged.
         package var copies: UInt16
@@ -68,6 +69,7 @@ extension Lineage {
     package func apart(from other: Lineage) -> Stamp? {
         guard other.earlier.count < Limits.earlierLineages else { return nil }
         let known = Set([other.id.stamp] + other.earlier.map(\.lineage.stamp))
+        // Only first lineages count. A branch carries the epoch of an instance that may have begun before the fork.
         let own = ([id] + earlier.map(\.lineage)).filter { $0.number == 0 && $0 != .zero }.map(\.stamp).max()
         return own.flatMap { known.contains($0) ? nil : $0 }
     }

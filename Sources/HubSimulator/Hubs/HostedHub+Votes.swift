@@ -35,6 +35,7 @@ extension HostedHub {
                 hub.voter.known = Set(hub.store.votes.filter { $1.status == .counted }.keys)
                 return .listed(hub.store.votes.values.sorted { $0.bootID < $1.bootID })
             }
+        // A node that has regained its quorum reads which children were started or stopped meanwhile.
         case .recall:
             askDatabase {
                 $0.recallRegistry(mayBeSlow: false)
@@ -53,7 +54,8 @@ extension HostedHub {
     /// Runs a statement on the votes after a random delay, and posts its answer later still. Posts `failure` if the
     /// store does not answer.
     private func visitVotes(orElse failure: VoteEvent, _ statement: @escaping (HostedHub) -> VoteEvent) {
-        // No node steps aside while the database is slow for the others.
+        // Statements are slow only while faults are injected, and not while one node has lost the store. That node
+        // must step aside in time, which needs the others' votes.
         let isSlow = world.liveness?.excusesSlowStore(at: world.now) == true && voter.chance.below(12) == 0
         var time = voter.chance.within(20_000...(.milliseconds(isSlow ? 1_900 : 4)))
         var effect = voter.chance.within(0...time)

@@ -29,7 +29,8 @@ extension Hub {
         guard let ready = await runtime.calls.deadlines.within(deadline, { try await self.runtime.whenInformed() })
         else { throw HubError(.deadlineExceeded, "hub \(self.id) is not ready", outcome: .notExecuted) }
         if case .failure(let error as HubError) = ready { throw error }
-        // Any id may be that of a plain process that is gone, so check only those that cannot be or hardly are.
+        // A mistyped kind would erase nothing, and succeed. But a process that is no entity can have any id, so the kind
+        // is checked only if the hub has nothing but entities, or the id looks like an entity's.
         let hasOnlyEntities = runtime.kinds.allSatisfy { $0.isSystem || node.calls.kinds.plan(of: $0)?.entity != nil }
         if hasOnlyEntities || entityKind(resembling: id) != nil { try await checkKind(ofErased: id) }
         // The parent comes last, so that a repeat of a failed erasure still finds the remaining descendants.
@@ -66,6 +67,7 @@ extension Hub {
 
     func run(_ machine: inout ErasureMachine) async throws(HubError) {
         try checkMayErase(machine.child)
+        // A backfill holds only its place. Without that, the next deploy would call every match again.
         if let name = machine.child.backfillName { return try await haltInsteadOfStop(backfill: name) }
         let began = runtime.calls.mintEpoch()
         var pause = Duration.zero
@@ -144,6 +146,7 @@ extension Hub {
             _ = await runtime.calls.deadlines.within(min(time, Limits.pauseLimit)) {
                 try await self.runtime.inquiries.askMembers(StoreInquiry(.discardAside, about: [child]))
             }
+            // A transaction may have sent a part of the history ahead. Only a higher fence keeps that out now.
             let raisesFence = sharedStore != nil && runtime.durability.settings.allowsTransactions
             try await runtime.histories.stored?.erase(child, raisesFence: raisesFence)
             guard let sharedStore else { break }

@@ -5,7 +5,10 @@ internal import HubStores
 internal import HubWire
 
 // Helps to erase a process's data for good: checks that no old state is left, and deletes leftover chunks.
-// ``StoredHead`` explains a state's head and chunks.
+//
+// A large state is stored as a head, and the chunks that it names (``StoredHead``). A chunk's name is its child's id, a
+// tab and hex digits. An id that is too long for that is *cut*: its beginning is followed by the byte 1 and a hash. So
+// the id with `~`, or the beginning with the byte 2, sorts after all those chunks, and a listing can skip them.
 extension HubStorage {
     func hasState(of child: ChildID, before epoch: Epoch) async throws -> Bool {
         try await reader.read([key(.state(child))]).contains {
@@ -23,6 +26,7 @@ extension HubStorage {
         }
         if chunk.value.isEmpty { return chunk.key.child }
         let (id, isCut) = JournalRun.child(ofChunk: chunk.key.child)
+        // A cut name does not tell whose chunk it is, so all children with that beginning are tidied.
         guard !isCut else {
             try await deleteUnusedChunks(ofIDsAfter: id)
             return max(chunk.key.child, ChildID(id + "\u{2}"))
@@ -56,6 +60,7 @@ extension HubStorage {
         guard head != nil || state?.value.isEmpty != false else {
             throw Fault(description: "\(child): its stored state is damaged")
         }
+        // Without a state, only chunks go that are too old to belong to a first save in flight.
         let version = state?.version ?? JournalRun.strayVersion(at: Clock.wallMilliseconds())
         let used = Set(head?.chunks(of: child) ?? [])
         let prefix = JournalRun.start(of: child)
