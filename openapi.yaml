@@ -1984,6 +1984,7 @@ components:
         isQuarantined: {type: boolean, description: "It or its kind keeps trapping, so it is `failing`. Listings have this too"}
         stalled: {type: string, description: "What it waits for, if it has been unable to start or to commit for ten seconds"}
         children: {type: array, maxItems: 100, items: {type: string}, description: The first of its children by id}
+        requires: {type: object, additionalProperties: {type: string}, description: The labels that its node must have}
         childCount: {type: integer, description: "How many children it has, if any"}
         lastSaved: {type: string, format: date-time, description: When the state that the store has was taken}
         arguments: {description: "What it was started with, or a text with their size if they are large. Only for the full token"}

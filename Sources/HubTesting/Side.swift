@@ -84,8 +84,8 @@ struct Side {
                 return hub.isHashed || named.isEmpty || named.contains(node.name)
             }
             // A process without a host counts as settled if it keeps failing, or if no node can run it.
-            let waitsForRoot = nodes.contains { $0.hub?.awaitedForRoot(by: child.id) != nil }
-            return running.isEmpty && (child.failures > 0 || !canRun || waitsForRoot) ? nil : "has no host"
+            let waitsForNode = nodes.contains { $0.hub?.awaitedForPlacement(by: child.id) != nil }
+            return running.isEmpty && (child.failures > 0 || !canRun || waitsForNode) ? nil : "has no host"
         }
         guard running.count == 1, let host = running.first, let hub = host.hub, host.name == registered.node,
             hub.epoch(ofInstance: child.id) == registered.epoch

@@ -12,9 +12,9 @@ extension TestCluster {
     /// loop that sleeps for an hour runs 24 times in a day. At each stop, the woken code runs until it ends or sleeps
     /// on the clock again. If it does neither within half a second, the clock moves on without it.
     ///
-    /// The wait before a failed process restarts ends by this clock or in real time, whichever comes first. The clock
-    /// stops for that up to 100 times. Deadlines and failure detection keep real time, so advancing fails no call and
-    /// kills no node.
+    /// The wait before a failed process restarts ends by this clock or in real time, whichever comes first. So does a
+    /// grace period for a lost node. The clock stops for those up to 100 times. Deadlines and failure detection keep real
+    /// time, so advancing fails no call and kills no node.
     ///
     /// - Throws: `HubError` if `time` is negative, or would pass the year 2250.
     public func advance(by time: Duration) async throws {
@@ -54,9 +54,9 @@ extension TestCluster {
 
     private var failuresSeen: Int { live.flatMap(\.node.hubs).reduce(0) { $0 + $1.failuresSeen } }
 
-    /// The running hubs of the nodes on which a process has failed.
+    /// The running hubs of the nodes on which a process has failed, or waits for a lost node.
     private var troubledHubs: [Hub] {
-        live.filter { $0.phase == .running }.flatMap(\.node.hubs).filter { $0.failuresSeen > 0 }
+        live.filter { $0.phase == .running }.flatMap(\.node.hubs).filter { $0.failuresSeen > 0 || $0.hasGracePeriods }
     }
 
     /// When to stop for the next restarts. Waits that differ only by their jitter share one stop.

@@ -88,6 +88,8 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     /// The first of its children by id, and the number of all, if it has any.
     package var children: [String]?
     package var childCount: Int?
+    /// The labels that its node must have, if any.
+    package var requires: [String: String]?
     /// Its timers and outgoing messages. If they could not be read, `pendingFault` says why.
     package var pending: ShownPending?
     package var pendingFault: String?

@@ -527,11 +527,11 @@ async function stateText(key) {
 }
 
 function showProcess(process, placement) {
-    const { kind, hub, node, epoch, tags, metadata, parent, children, childCount, replicas, pending, pendingFault, lastSaved } = process;
+    const { kind, hub, node, epoch, tags, metadata, requires, parent, children, childCount, replicas, pending, pendingFault, lastSaved } = process;
     $("process-summary").textContent = [kind, node ? `${process.state} on ${node}` : stateOf(process)].filter(Boolean).join(" · ");
     facts($("process-facts"), {
         state: stateOf(process), kind, hub, node, replicas: replicas?.map(({ node, role }) => `${node} (${role})`), epoch, tags, metadata,
-        parent, children: children && [...children, ...childCount > children.length ? [`and ${childCount - children.length} more`] : []],
+        requires, parent, children: children && [...children, ...childCount > children.length ? [`and ${childCount - children.length} more`] : []],
         arguments: process.arguments === undefined ? undefined : JSON.stringify(process.arguments),
         "last saved": lastSaved && `${new Date(lastSaved).toLocaleString("en-GB")} (${distance(lastSaved, Math.max(now(), Date.parse(lastSaved)))})`,
     });

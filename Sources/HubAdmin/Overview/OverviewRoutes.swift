@@ -176,6 +176,7 @@ extension ShownProcess {
             process.children = children.map(\.id).sorted().prefix(AdminLimits.pageLength).map(\.rawValue)
             process.childCount = children.count
         }
+        if let labels = hub.specification(of: ChildID(id))?.requires, !labels.isEmpty { process.requires = labels }
         (process.pending, process.pendingFault) = await pending
         process.lastSaved = await lastSave.map(ShownTime.text)
         return process

@@ -47,13 +47,18 @@ package struct Whereabouts: Codable, Hashable, Sendable {
 extension Whereabouts {
     init(of process: ShownProcess, in hub: Hub) {
         let id = ChildID(process.id)
+        let child = hub.specification(of: id)
+        let requires = child?.requires ?? [:]
+        let takers = hub.members.filter {
+            $0.service == .inService && $0.traits.weight > 0 && $0.traits.labels.meet(requires)
+        }
         let facts = Facts(
             id: process.id, node: process.node, place: hub.home(of: id)?.rawValue,
-            recorded: hub.specification(of: id)?.nodes.map(\.rawValue) ?? [], failures: process.failures,
-            takers: hub.members.filter { $0.service == .inService && $0.traits.weight > 0 }.map(\.name.rawValue),
+            recorded: child?.nodes.map(\.rawValue) ?? [], failures: process.failures,
+            takers: takers.map(\.name.rawValue),
             isHashed: hub.isHashed, isPartitioned: hub.isPartitioned, isAsleep: process.state == .asleep,
             hasGivenUp: process.hasGivenUp == true, isQuarantined: process.isQuarantined == true,
-            root: hub.root(of: id)?.rawValue, awaitedForRoot: hub.awaitedForRoot(by: id))
+            root: hub.root(of: id)?.rawValue, awaited: hub.awaitedForPlacement(by: id), requires: requires)
         self.init(
             id: process.id, hub: process.hub, node: process.node, state: process.state, reason: facts.reason,
             place: facts.place, recorded: facts.recorded, failures: facts.failures, why: facts.why)
@@ -75,7 +80,7 @@ extension Whereabouts {
         var place: String?
         var recorded: [String] = []
         var failures = 0
-        /// The members that accept processes.
+        /// The members that accept processes, and have the labels that it requires.
         var takers: [String] = []
         /// Whether the hub places processes by hashing their ids.
         var isHashed = true
@@ -83,9 +88,11 @@ extension Whereabouts {
         var isAsleep = false
         var hasGivenUp = false
         var isQuarantined = false
-        /// The root of its tree, if that places it, and what keeps it from running there.
+        /// The root of its tree, if that places it.
         var root: String?
-        var awaitedForRoot: String?
+        /// What keeps it from having a node to run on.
+        var awaited: String?
+        var requires: [String: String] = [:]
     }
 }
 
@@ -103,14 +110,15 @@ extension Whereabouts.Facts {
     var why: String {
         let node = node ?? "no node"
         let target = place.map { " on \($0)" } ?? ""
-        if let awaitedForRoot, reason == .waiting || reason == .staying {
+        if let awaited, reason == .waiting || reason == .staying {
             return
-                "\(id) \(reason == .waiting ? "is not running" : "still runs on \(node)"): it waits for \(awaitedForRoot)."
+                "\(id) \(reason == .waiting ? "is not running" : "still runs on \(node)"): it waits for \(awaited)."
         }
         if let root, reason == .placed { return "\(id) runs on \(node) because its root \(root) belongs there." }
+        let members = requires.isEmpty ? "that take processes" : "with the labels \(requires.asLabels)"
         return switch reason {
         case .hashed:
-            "\(id) runs on \(node): hashing its id over the members that take processes (\(list)) selects \(node). "
+            "\(id) runs on \(node): hashing its id over the members \(members) (\(list)) selects \(node). "
                 + "It stays there until members join or leave, or it is moved."
         case .placed where isHashed:
             "\(id) runs on \(node) because it was moved there. It stays there until \(node) leaves or is drained."

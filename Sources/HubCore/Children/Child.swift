@@ -9,7 +9,7 @@ public struct Child: Hashable, Sendable {
     /// The name of the process type, which must be registered on the node that runs the child.
     public let kind: ProcessKind
     package var arguments: [UInt8]
-    /// User-defined values, at most 4 KiB when encoded, or 3.5 KiB if the child has a parent.
+    /// User-defined values, at most 4 KiB when encoded, or 3.5 KiB if the child has a parent or a requirement.
     public var metadata: [String: MetadataValue]
     /// Up to 16 tags of at most 64 bytes each.
     public var tags: Set<String>
@@ -30,7 +30,17 @@ public struct Child: Hashable, Sendable {
         get { link?.parent }
         set { link = newValue.map { ParentLink(to: $0) } }
     }
-    package var link: ParentLink?
+    /// The labels that a node must have, with these values, to run the child: at most 8, of 384 bytes in all. See
+    /// <doc:Strategies#Requiring-labels>.
+    public var requires: [String: String] {
+        get { reserved.requires }
+        set { reserved.requires = newValue }
+    }
+    package var link: ParentLink? {
+        get { reserved.link }
+        set { reserved.link = newValue }
+    }
+    package var reserved = ReservedFields()
     /// Why the arguments could not be encoded. The runtime never passes such a child to the state machines.
     package var flaw: String?
 

@@ -15,30 +15,18 @@ package struct ParentLink: Hashable, Sendable {
     }
 }
 
-// MARK: - On the wire and in stores
-
-// The link travels in the child's metadata, because 1.6 preserves that, and drops fields that it does not know. Only
-// the encoder and the decoder see the key, so no other code has to hide it.
-extension [String: MetadataValue] {
-    /// The beginning of the keys that users cannot set.
-    package static var reservedPrefix: String { "$hub." }
-    private static var parentKey: String { reservedPrefix + "parent" }
-
-    package func adding(_ link: ParentLink?) -> Self {
-        guard let link else { return self }
-        let start = [link.start.time, link.start.incarnation.rawValue].map { Int64(bitPattern: $0) }
-        var all = self
-        all[Self.parentKey] = .list([.string(link.parent.rawValue)] + start.map(MetadataValue.integer))
-        return all
+extension ParentLink {
+    var value: MetadataValue {
+        let start = [start.time, start.incarnation.rawValue].map { Int64(bitPattern: $0) }
+        return .list([.string(parent.rawValue)] + start.map(MetadataValue.integer))
     }
 
-    package mutating func removeLink() -> ParentLink? {
-        guard case .list(let parts) = self[Self.parentKey], parts.count >= 3, case .string(let parent) = parts[0],
+    init?(_ value: MetadataValue) {
+        guard case .list(let parts) = value, parts.count >= 3, case .string(let parent) = parts[0],
             case .integer(let time) = parts[1], case .integer(let writer) = parts[2],
             (try? ChildID(parent).validate()) != nil
         else { return nil }
-        self[Self.parentKey] = nil
         let incarnation = Incarnation(rawValue: UInt64(bitPattern: writer))
-        return ParentLink(to: ChildID(parent), start: Stamp(time: UInt64(bitPattern: time), incarnation: incarnation))
+        self.init(to: ChildID(parent), start: Stamp(time: UInt64(bitPattern: time), incarnation: incarnation))
     }
 }

@@ -11,6 +11,26 @@ extension HubContext {
         return .running(registry.restart(of: slot), isNew: isNew)
     }
 
+    mutating func reservedFields(of child: ChildID) -> ReservedFields {
+        registry.slot(of: child).flatMap(registry.child(of:))?.reserved ?? ReservedFields()
+    }
+
+    /// Why the child's parent or requirement forbids this change.
+    mutating func refusal(of change: ChangeItem) -> String? {
+        let fields = reservedFields(of: change.child)
+        if fields.isEmpty { return nil }
+        if change.host != nil, let link = fields.link {
+            let root = registry.ancestors(of: change.child).last ?? link.parent
+            return "it runs beside its parent, and cannot move alone: move \(root)"
+        }
+        if let host = change.host, isUnfit(host, for: fields.requires) {
+            return "it requires \(fields.requires.asLabels), which \(host) lacks: choose a node with those labels"
+        }
+        guard change.metadata?.packedBytes ?? 0 > Limits.metadataBytesBesideReserved else { return nil }
+        let what = fields.link == nil ? "a requirement" : "a parent"
+        return "it has \(what), so its metadata may have at most \(Limits.metadataBytesBesideReserved) bytes"
+    }
+
     /// Writes a child's tombstone. It covers only the current start, so a later start that has not reached this node
     /// still wins.
     ///

@@ -17,10 +17,12 @@ extension HubContext {
     /// The owner, ignoring quarantines of code that has crashed a node.
     private mutating func usualOwner(of slot: Slot) -> NodeName? {
         if followsRoot(slot) { return ownerByRoot(of: slot) }
-        if candidates.isPlain, !registry.isPlaced(slot) { return candidates.owner(ofHash: registry.hash(of: slot)) }
+        if candidates.isPlain, !registry.isPlaced(slot), !registry.hasRequirement(slot) {
+            return candidates.owner(ofHash: registry.hash(of: slot))
+        }
         return candidates.owner(
             of: registry.id(of: slot), hash: registry.hash(of: slot), kind: registry.kind(of: slot),
-            on: nodes(of: slot))
+            on: nodes(of: slot), requires: registry.requirement(of: slot))
     }
 
     /// The node that acts when a child has no instance: its owner. A lost temporary child is not restarted, only
@@ -40,7 +42,7 @@ extension HubContext {
     }
 
     private mutating func usualOwner(of id: ChildID, _ found: Registry.Found, kind: ProcessKind?) -> NodeName? {
-        if let slot = found.slot, followsRoot(slot) { return ownerByRoot(of: slot) }
+        if let slot = found.slot, followsRoot(slot) || registry.hasRequirement(slot) { return usualOwner(of: slot) }
         if candidates.isPlain, found.slot.map({ !registry.isPlaced($0) }) ?? true {
             return candidates.owner(ofHash: found.hash)
         }
@@ -58,7 +60,10 @@ extension HubContext {
 
     /// The node that decides operations on a child. A stop or a change needs no member that can run it.
     mutating func ownerOrRefuser(of id: ChildID, _ found: Registry.Found, kind: ProcessKind?) -> NodeName? {
-        owner(of: id, found, kind: kind) ?? refuser(hash: found.hash)
+        guard let owner = owner(of: id, found, kind: kind) else { return refuser(hash: found.hash) }
+        // An owner that runs 1.6 would pass the operation to the hash owner, and get it back.
+        let isOlder = hasMemberWithoutParents && candidates.older.contains(owner)
+        return isOlder && found.slot.map({ registry.hasRequirement($0) }) == true ? refuser(hash: found.hash) : owner
     }
 
     /// The nodes that may run a child: the recorded ones, or else the strategy's cached answer.
@@ -68,9 +73,11 @@ extension HubContext {
         return namedOwners.name(of: registry.reference(to: slot), in: candidates.changes).map(candidates.nodes) ?? []
     }
 
-    /// Whether the child's recorded nodes are lost, so the strategy must place it again.
+    /// Whether the child's recorded nodes are lost, so the strategy must place it again. That waits for a fit member, and
+    /// for the end of a grace period.
     mutating func isUnplaced(_ slot: Slot) -> Bool {
         registry.isPlaced(slot) && registry.desired(of: slot) == .running && candidates.areLost(registry.placedOn(slot))
+            && !lacksFitMember(slot) && gracePeriod(of: slot) == nil
     }
 
     /// Whether a custom strategy has yet to say where the child runs.
@@ -127,8 +134,17 @@ extension HubContext {
             return owner(ofNew: link) ?? item.placedOn.first { view?.contains($0) == true } ?? refuser(hash: found.hash)
         }
         let nodes = candidateNodes(of: item)
-        if nodes.isEmpty || isRunning(found) { return owner(of: item.child.id, found, kind: item.child.kind) }
-        return candidates.owner(of: item.child.id, hash: found.hash, kind: item.child.kind, on: nodes)
+        let (id, kind, requires) = (item.child.id, item.child.kind, item.child.requires)
+        if isRunning(found) || (nodes.isEmpty && requires.isEmpty) {
+            if let owner = owner(of: id, found, kind: kind) { return owner }
+            guard let slot = found.slot, registry.hasRequirement(slot) else { return nil }
+        } else if let owner = candidates.owner(of: id, hash: found.hash, kind: kind, on: nodes, requires: requires) {
+            return owner
+        } else if requires.isEmpty || isAway(item, found) {
+            return nil
+        }
+        // No member is fit. One that has the kind records the child, which then waits.
+        return candidates.owner(of: id, hash: found.hash, kind: kind, on: [.anywhere])
     }
 
     /// Whether none of the nodes that may run the child is a member yet, regardless of its kind.

@@ -146,20 +146,4 @@ extension HubContext {
         guard registry.ancestors(of: parent).count >= Limits.treeDepth else { return nil }
         return "a child has at most \(Limits.treeDepth) ancestors: choose a parent nearer to the root"
     }
-
-    /// Why a child with a parent cannot be changed in this way.
-    mutating func refusal(of change: ChangeItem) -> String? {
-        guard let link = link(ofRunning: change.child) else { return nil }
-        if change.host != nil {
-            let root = registry.ancestors(of: change.child).last ?? link.parent
-            return "it runs beside its parent, and cannot move alone: move \(root)"
-        }
-        guard change.metadata?.packedBytes ?? 0 > Limits.metadataBytesWithParent else { return nil }
-        return "it has a parent, so its metadata may have at most \(Limits.metadataBytesWithParent) bytes"
-    }
-
-    mutating func link(ofRunning child: ChildID) -> ParentLink? {
-        guard !registry.families.isEmpty, case let found = registry.find(child), isRunning(found) else { return nil }
-        return found.slot.flatMap(registry.families.link(of:))
-    }
 }

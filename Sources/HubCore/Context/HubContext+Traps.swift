@@ -18,7 +18,8 @@ extension HubContext {
         guard traps.isQuarantined(child, kind), !traps.isFree(child, kind, on: usual) else { return usual }
         let hash = registry.hash(of: slot)
         let count = otherMembers + 1
-        let ranking = candidates.ranking(hash: hash, kind: kind, on: nodes(of: slot), count: count)
+        let requires = registry.requirement(of: placingRow(of: slot))
+        let ranking = candidates.ranking(hash: hash, kind: kind, on: nodes(of: slot), requires: requires, count: count)
         return ranking.first { traps.isFree(child, kind, on: $0) } ?? usual
     }
 

@@ -13,7 +13,7 @@ struct HubContext: Equatable, Sendable {
     var view: MemberView?
     var memberIncarnations: Set<Incarnation> = []
     var otherMembers = 0
-    /// Caches ``Registry/hasMemberWithoutParents``.
+    /// Whether there are any ``Registry/membersWithoutParents``.
     var hasMemberWithoutParents = false
     var candidates: Candidates
     /// Which ids each member says that it owns.
@@ -37,6 +37,7 @@ struct HubContext: Equatable, Sendable {
     var drain: Drain?
     var formerMembers = FormerMembers()
     var lostMembers = LostMembers()
+    var gracePeriods = GracePeriods()
     /// Instances older than this may have been replaced, as when this node was declared dead. They need a new epoch.
     var incarnationBegan = Stamp.zero
     /// When failover stops waiting for members that have not reported what they run.
@@ -90,6 +91,7 @@ struct Intake: Equatable, Sendable {
         case .operation(.answered(_, _, let items)): items.count
         case .sought(_, let children), .registered(_, let children, _), .follows(let children): children.count
         case .signals(let signals, _): signals.count
+        case .grace(let news): news.children.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .systemState,
             .selfFenced, .kinds,
             .saving, .fitness, .votes, .hashRange, .unknown:
@@ -117,6 +119,8 @@ enum Due: Equatable, Sendable {
     /// Renew the tombstones of declared children.
     case declared
     case undeclared
+    /// End the grace periods that are over.
+    case grace
     /// Announce the kinds that this node cannot run, with the number of repeats left.
     case lacking(Int)
     /// Repeat that this node is unable to host, and expire such reports of others.

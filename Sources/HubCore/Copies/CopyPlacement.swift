@@ -123,9 +123,13 @@ package struct CopyPlacement: Sendable {
         return choose(count, of: leaving.map(PlacementView.Candidate.init), for: child, besides: node, at: now)
     }
 
-    /// Whether a node may have an instance of a child. A guided child has none outside its list.
+    /// Whether a node may have an instance of a child. It needs the required labels, and a guided child has none
+    /// outside its list.
     package func allows(_ child: Child, on node: NodeName) -> Bool {
-        !isGuided || child.nodes.isEmpty || child.nodes.contains(node) || child.nodes.contains(.anywhere)
+        let isFit =
+            child.requires.isEmpty || members.contains { $0.name == node && $0.traits.labels.meet(child.requires) }
+        guard isFit else { return false }
+        return !isGuided || child.nodes.isEmpty || child.nodes.contains(node) || child.nodes.contains(.anywhere)
     }
 
     /// Returns up to `others` allowed nodes, from the members in service first and then from the reserves.

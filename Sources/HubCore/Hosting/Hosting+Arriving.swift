@@ -74,14 +74,14 @@ extension Hosting {
     }
 
     /// Decides whether this node accepts an offer, and if so reserves an arrival. The child must be meant to run, and
-    /// this node must be serving and know its kind. Returns `later` if too many moves are under way.
+    /// this node must be serving, fit, and know its kind. Returns `later` if too many moves are under way.
     private mutating func reserveArrival(_ child: ChildID, _ epoch: Epoch, _ hub: inout HubContext) -> OfferVerdict {
         // Never decline a repeated offer: the source would take back a child that may have answered calls here.
         if hasArrived(child, epoch, &hub) { return .yes }
         guard hub.serves, hub.drain == nil, let slot = hub.registry.slot(of: child),
             hub.registry.desired(of: slot) == .running,
             let kind = hub.registry.kind(of: slot), hub.settings.kinds?.contains(kind) ?? true,
-            !hub.candidates.lacks(kind, hub.node)
+            !hub.candidates.lacks(kind, hub.node), !hub.isUnfit(for: slot)
         else { return .no }
         if let position = children.index(of: slot) {
             guard let move = children[position]?.leaving, move.stage == .arrived, phase(position) == .given else {

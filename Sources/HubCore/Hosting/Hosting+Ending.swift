@@ -205,6 +205,20 @@ extension Hosting {
         }
     }
 
+    /// Ends the instance of a child that has come to require labels which this node lacks, as by a new revision.
+    ///
+    /// - Returns: whether the child is dealt with. A move that is committed, and a stop, go on instead.
+    mutating func endIfUnfit(_ slot: Slot, _ hub: inout HubContext) -> Bool {
+        guard hub.isUnfit(for: slot), let index = children.index(of: slot), let child = children[index],
+            child.leaving?.isCommitted != true, hub.stops[hub.registry.id(of: slot)] == nil
+        else { return false }
+        children.change(index) { $0.isToRestart = false }
+        if child.phase == .ending { return true }
+        abandonMove(of: index, child, &hub)
+        if child.hasNoInstance { drop(index, &hub) } else { order(index, .shutdown, &hub) }
+        return true
+    }
+
     /// Stops a child during a drain if no member accepts it or the deadline has passed.
     ///
     /// - Parameter owner: the child's owner according to the strategy.

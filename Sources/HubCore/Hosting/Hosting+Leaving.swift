@@ -336,7 +336,9 @@ extension Hosting {
     /// The nodes that would own the child, the best first.
     private mutating func ranking(of slot: Slot, _ hub: inout HubContext) -> [NodeName] {
         let (row, nodes) = (hub.placingRow(of: slot), hub.nodes(of: slot))
-        return hub.candidates.ranking(hash: hub.registry.hash(of: row), kind: hub.registry.kind(of: slot), on: nodes)
+        return hub.candidates.ranking(
+            hash: hub.registry.hash(of: row), kind: hub.registry.kind(of: slot), on: nodes,
+            requires: hub.registry.requirement(of: row))
     }
 
     private mutating func otherCandidates(for slot: Slot, _ hub: inout HubContext) -> [NodeName] {

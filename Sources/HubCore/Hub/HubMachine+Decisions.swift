@@ -110,14 +110,16 @@ extension HubMachine {
             ? first.host : nil
     }
 
-    /// The owner of a new child depends on its kind, so its starts pass the hash owner. That lets them go to only one
-    /// node, until the first has changed the registry.
+    /// The owner of a new child depends on its kind and its requirement, so its starts pass the hash owner. That lets
+    /// them go to only one node, until the first has changed the registry.
     ///
     /// - Returns: the node that decides the start; `nil` if its requester must retry.
     private mutating func serialize(
         _ item: StartItem, _ found: Registry.Found, _ request: OperationRequest, owner: NodeName
     ) -> NodeName? {
-        guard !hub.candidates.isPlain, hub.startsAtHashOwner(item.child, found, isSpeculative: request.isSpeculative)
+        let hasRequirement = !item.child.requires.isEmpty
+        guard !hub.candidates.isPlain || hasRequirement || !passedStarts.isEmpty,
+            hub.startsAtHashOwner(item.child, found, isSpeculative: request.isSpeculative)
         else { return owner }
         let entry = found.slot.map { hub.registry.stamp(of: $0) } ?? .zero
         if let first = passedStarts.recent(of: item.child.id, at: hub.now), first.entry == entry, first.host != owner,
@@ -125,7 +127,7 @@ extension HubMachine {
         {
             return first.kind == item.child.kind ? first.host : nil
         }
-        if owner != hub.node, hub.candidates.avoids(item.child.kind, hub.node) {
+        if owner != hub.node, hasRequirement || hub.candidates.avoids(item.child.kind, hub.node) {
             passedStarts.note(item.child, of: request.operation, to: owner, over: entry, at: hub.now)
         }
         return owner
@@ -364,6 +366,9 @@ extension HubMachine {
         _ slot: Slot, _ item: StartItem, _ existing: StartOptions.ExistingPolicy, _ request: OperationRequest,
         _ place: ItemPlace
     ) {
+        if existing != .refuse, !request.isDeclared, let why = hub.refusal(toKeep: slot, as: item.child) {
+            return acknowledgements.say(.decided(.failed(.refused(why)), stamp: .zero), place, &hub)
+        }
         let isFirst = hub.registry.operationID(of: slot) == request.operation
         if existing == .update, !isFirst, update(slot, item, request, place) { return }
         if request.isDeclared, item.child.revision > hub.registry.revision(of: slot) { revise(slot, item, request) }

@@ -7,7 +7,7 @@
 // kind, so that other nodes take its children.
 
 extension HubMachine {
-    /// Starts an instance, unless this node lacks the child's kind.
+    /// Starts an instance, unless this node lacks the child's kind, or is unfit for it.
     mutating func beginIfAble(_ slot: Slot, _ cause: ActivationCause, epoch: Epoch?) {
         if let kind = hub.registry.kind(of: slot) {
             if let kinds = hub.settings.kinds, !kinds.contains(kind) {
@@ -16,6 +16,7 @@ extension HubMachine {
             }
             if hub.candidates.lacks(kind, hub.node) { return }  // the source learns that the kind is lacking
         }
+        if hub.isUnfit(for: slot) { return }
         hosting.begin(slot, cause, epoch: epoch, &hub)
     }
 

@@ -46,12 +46,11 @@ extension HubMachine {
         return true
     }
 
-    /// Notes whether a member runs 1.6, which changes the owners of all children that have a parent.
+    /// Notes which members run 1.6, which changes the owners of the children that have a parent or a requirement.
     mutating func checkMembersKnowParents() {
-        let hasOne = hub.registry.hasMemberWithoutParents
-        if exchange(&hub.hasMemberWithoutParents, with: hasOne) != hasOne, !hub.registry.families.isEmpty {
-            beginSweep()
-        }
+        let older = hub.registry.membersWithoutParents
+        hub.hasMemberWithoutParents = !older.isEmpty
+        if exchange(&hub.candidates.older, with: older) != older { beginSweep() }
     }
 }
 
@@ -103,12 +102,6 @@ extension HubMachine {
 }
 
 extension HubMachine {
-    /// What keeps a child from running beside its root, in words that follow "waits for".
-    package func awaitedForRoot(by child: ChildID) -> String? {
-        var hub = hub  // Its queries are `mutating`.
-        return hub.registry.peek(child).flatMap { hub.awaitedForRoot(by: $0) }
-    }
-
     /// Whether children are placed by their roots, which they are unless a member runs 1.6.
     package var placesByRoots: Bool { !hub.hasMemberWithoutParents }
 }

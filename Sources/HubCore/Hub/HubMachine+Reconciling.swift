@@ -11,6 +11,7 @@ extension HubMachine {
         if !hosting.updates.isEmpty { answerUpdate(of: slot) }
         if endIfPassivating(slot) { return }
         stopAwaitingFormerMembers(ifRunningElsewhere: slot)
+        if !hub.gracePeriods.isEmpty { hub.endGracePeriodIfMoot(for: slot) }
         if !hub.registry.families.isEmpty { reconcileFamily(of: slot) }
         let isStopping = !hub.stops.isEmpty && advanceStop(of: slot)
         if !isStopping {
@@ -53,8 +54,12 @@ extension HubMachine {
             guard hub.registry.desired(of: slot) == .running else { return }
             if isRefused(slot) { return hub.rollBackStart(of: slot) }
             let supervisor = hub.supervisor(of: slot)
-            guard supervisor == hub.node || hub.isMovedToThisNode(slot) else { return }
+            guard (supervisor == hub.node && hub.gracePeriod(of: slot) == nil) || hub.isMovedToThisNode(slot) else {
+                return
+            }
             owner = .known(supervisor)
+        } else if hosting.endIfUnfit(slot, &hub) {
+            return
         }
         if hosting.isOutdated(slot, &hub) || hosting.isPenaltyLifted(slot, &hub) {
             if !hosting.endWait(of: slot, &hub) { hosting.endToRestart(slot, &hub) }

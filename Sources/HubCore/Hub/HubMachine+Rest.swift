@@ -44,6 +44,21 @@ extension HubMachine {
 }
 
 extension HubMachine {
+    /// When each grace period for a lost node ends.
+    package var gracePeriodEnds: [Instant] { hub.gracePeriods.all.map(\.end) }
+
+    /// Shortens backoffs and grace periods, as a test's clock advances.
+    mutating func age(by time: Duration) {
+        hosting.age(by: time)
+        hub.ageGracePeriods(by: time)
+    }
+
+    mutating func wakeAfterAging() {
+        hosting.wakeAfterAging(&hub)
+        if hub.endGracePeriods() { beginSweep() }
+        for end in gracePeriodEnds { hub.due.add(.grace, at: end) }
+    }
+
     /// Whether the child is about to move to this node with its state.
     package func handsOver(_ child: ChildID, to target: NodeName) -> Bool {
         let move = registry.peek(child).flatMap(hosting.children.index(of:)).flatMap { hosting.children[$0]?.leaving }

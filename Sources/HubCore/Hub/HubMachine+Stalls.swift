@@ -56,11 +56,18 @@ extension HubMachine {
         }
     }
 
+    /// What keeps the child from having a node to run on, in words that follow "waits for".
+    package func awaitedForPlacement(by child: ChildID, at now: Instant) -> String? {
+        var hub = hub  // Its queries are `mutating`.
+        hub.now = now
+        return hub.registry.peek(child).flatMap { hub.awaitedForPlacement(by: $0) }
+    }
+
     /// What the child waits for, in words that follow "waits for".
     private mutating func awaited(by slot: Slot) -> String {
         if hub.penalty(of: slot) != nil { return "the end of its hold after a trap" }
         guard let child = hosting.children[slot] else {
-            if let awaited = hub.awaitedForRoot(by: slot) { return awaited }
+            if let awaited = hub.awaitedForPlacement(by: slot) { return awaited }
             if hub.supervisor(of: slot) == nil { return "a member that can run its kind" }
             if hub.hashRangeVerdict(on: slot) == .unsettled, let member = hub.hashRanges.awaited.first {
                 return "\(member) to say which entities it runs"
@@ -81,5 +88,15 @@ extension HubMachine {
         case .hidden, .opening, .active, .given: "the end of its move"
         case .ending: "the end of its last instance"
         }
+    }
+}
+
+extension HubContext {
+    fileprivate mutating func awaitedForPlacement(by slot: Slot) -> String? {
+        guard let period = gracePeriod(of: slot) else {
+            return awaitedForRoot(by: slot) ?? awaitedForRequirement(by: slot)
+        }
+        let seconds = max(0, now.duration(to: period.end).components.seconds) + 1
+        return "its lost node \(period.host) to return, for at most \(seconds) s more"
     }
 }

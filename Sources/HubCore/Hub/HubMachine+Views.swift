@@ -51,6 +51,7 @@ extension HubMachine {
         hub.candidates.see(view, isDraining: hub.drain != nil)
         if hub.candidates.isEmpty { nobodyTakes() } else { hub.drain?.stopsAt = nil }
         hub.registry.viewChanged(view, at: hub.now, into: &hub.step.actions)
+        hub.seeGracePeriods(in: view, after: old)
         hub.chooseRecipients()
         checkMembersKnowParents()
         act()
@@ -87,6 +88,7 @@ extension HubMachine {
     /// Brings a member up to date after a connection to it has opened.
     mutating func linked(_ node: NodeName, _ incarnation: Incarnation) {
         guard hasFirstView else { return }  // the first view synchronizes with all members
+        hub.repeatGracePeriods(to: incarnation)
         hub.registry.linked(node, incarnation, at: hub.now, into: &hub.step.actions)
         act()
         hub.tellCluster(to: node)

@@ -129,6 +129,7 @@ extension HubMachine {
         switch next.message {
         case .registry(let message):
             guard let incarnation = next.incarnation else { return true }
+            if !hub.gracePeriods.isEmpty { hub.tellGracePeriods(to: next.node, incarnation) }
             let before = hub.registry.totalWork
             hub.registry.receive(message, from: next.node, incarnation, at: hub.now, into: &hub.step.actions)
             chargeExcessWork(of: hub.registry.totalWork &- before, over: next.weight)
@@ -144,6 +145,7 @@ extension HubMachine {
             guard let incarnation = next.incarnation else { return true }
             noteLacking(kinds, next.node, incarnation)
         case .kinds(let message): if let incarnation = next.incarnation { heard(message, from: next.node, incarnation) }
+        case .grace(let news): hub.noteGracePeriod(news, informed: hub.memberIncarnations)
         case .cluster(let news): heard(news, from: next.node)
         case .load(let load): placer.noteLoad(load, of: next.node, &hub)
         case .declares(let children):
@@ -219,6 +221,7 @@ extension HubMachine {
             case .drain: drainDue()
             case .declared: hub.renewStops()
             case .undeclared: findUndeclared()
+            case .grace: if hub.endGracePeriods() { beginSweep() }
             case .selfFencing: selfFencingDue()
             case .hashRange: hashRangeDue()
             case .passivations: passivationsDue()

@@ -145,8 +145,8 @@ package struct HubMachine: Machine, Equatable {
         case .emptyAsked(let deadline): beginEmptying(deadline)
         case .clusterSizeReset: resetClusterSize()
         case .timePassed: timePassed()
-        case .clockAdvances(let time): hosting.age(by: time)
-        case .clockAdvanced: hosting.wakeAfterAging(&hub)
+        case .clockAdvances(let time): age(by: time)
+        case .clockAdvanced: wakeAfterAging()
         case .workContinued: hub.budget = Limits.batchWork; isContinued = false
         case .startAsked(let id, let children, let options):
             requests.ask(id, .start(children, options), deadline: options.deadline, &hub)

@@ -33,6 +33,7 @@ package struct HubSetup: Sendable {
         package var startDeadline = Limits.operationDeadline
         /// `nil` for the hub's.
         package var restarts: RestartSettings?
+        package var lostNodeGrace = Duration.zero
 
         package init() {}
     }
@@ -97,6 +98,7 @@ package struct HubSetup: Sendable {
         settings.undeclared = undeclared
         settings.restarts = restarts
         settings.kindRestarts = kinds.compactMapValues(\.restarts)
+        settings.registry.lostNodeGrace = kinds.mapValues(\.lostNodeGrace).filter { $1 > .zero }
         settings.release = release
         settings.distribution = distribution
         settings.migration = migration

@@ -32,6 +32,22 @@ package enum HubMessage: Equatable, Sendable {
     case follows([ChildID])
     /// For nodes with readers. Of a sender's signals for one child, the one with the later stamp wins.
     case signals([WakeSignal], Stamp)
+    indirect case grace(GraceNews)
     /// A message that only a newer version knows; it is counted and dropped.
     case unknown(UInt8)
+}
+
+/// Children of one kind that ran on a lost node, and how much longer they wait for it. See ``GracePeriods``.
+package struct GraceNews: Equatable, Sendable {
+    package var host: NodeName
+    package var kind: ProcessKind
+    package var remaining: Duration
+    package var children: [ChildID]
+
+    package init(host: NodeName, kind: ProcessKind, remaining: Duration, children: [ChildID]) {
+        self.host = host
+        self.kind = kind
+        self.remaining = remaining
+        self.children = children
+    }
 }

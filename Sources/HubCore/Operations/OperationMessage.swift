@@ -111,8 +111,8 @@ package struct ChangeItem: Hashable, Sendable {
     package var known: Stamp
     /// `nil` keeps the current value.
     package var metadata: [String: MetadataValue]?
-    /// The child's link to its parent. It is sent with the metadata, because an owner that runs 1.6 would drop it.
-    package var link: ParentLink?
+    /// The child's current ones. They are sent with the metadata, because an owner that runs 1.6 would drop them.
+    package var reserved = ReservedFields()
     package var tags: Set<String>?
     package var host: NodeName?
     /// The move pins the child only for a deploy, and gives way to any other placement. Without a host, the change

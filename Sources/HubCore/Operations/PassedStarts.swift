@@ -3,7 +3,7 @@
 internal import DequeModule
 
 /// Recent starts that this node, as the *hash owner* (the node that the child's id hashes to), has forwarded: to the
-/// member chosen by a placement strategy, or to a member that runs a kind which this node lacks.
+/// member chosen by a placement strategy, or to a member that runs a kind which this node lacks, or has the required labels.
 ///
 /// Concurrent starts of one child may belong to different members. Until the first start has been replicated, later
 /// ones are therefore forwarded to the same member, or wait.
@@ -21,6 +21,8 @@ struct PassedStarts: Equatable, Sendable {
         var entry: Stamp
         var until: Instant
     }
+
+    var isEmpty: Bool { order.isEmpty }
 
     mutating func recent(of child: ChildID, at now: Instant) -> Start? {
         while let first = order.first, first.until <= now || order.count >= Limits.passedStarts {

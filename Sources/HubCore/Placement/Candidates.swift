@@ -18,6 +18,8 @@ package struct Candidates: Sendable {
     package private(set) var leavesOutSelfFenced = false
     /// The members that lack each kind for a while; see ``FailingKinds``. Takes effect with the next view.
     package var failing: [ProcessKind: Set<NodeName>] = [:]
+    /// The members that run 1.6, which knows no requirements.
+    var older: Set<NodeName> = []
     /// All candidates, regardless of the kinds that they can run.
     private var base: Choice
     /// The kinds that some members cannot run.
@@ -159,10 +161,27 @@ package struct Candidates: Sendable {
         return narrow
     }
 
-    /// The candidates among which the hash chooses, once `narrowChoice` has given `narrow`.
-    private func working(for kind: ProcessKind?, among narrow: Choice?) -> Choice {
-        guard let narrow, let kind else { return base }
-        return narrowed[kind]?.working ?? narrow
+    /// The candidates that can run a child, and those of them among which the hash chooses, once `narrowChoice` has
+    /// given `narrow`. Nothing is cached for a requirement, because each child may have its own.
+    private func choices(
+        for kind: ProcessKind?, among narrow: Choice?, _ requirement: [String: String]
+    ) -> (able: Choice, working: Choice) {
+        if requirement.isEmpty {
+            guard let narrow, let kind else { return (base, base) }
+            return (narrow, narrowed[kind]?.working ?? narrow)
+        }
+        var view = (narrow ?? base).view
+        view.members.removeAll { !$0.takes(requirement) }
+        // A member that runs 1.6 would wait for the unfit node that the id hashes to, so it is the last resort.
+        if view.members.contains(where: { !older.contains($0.name) }) {
+            view.members.removeAll { older.contains($0.name) }
+        }
+        let able = Choice(view)
+        return (able, kind.flatMap(view.working(for:)).map(Choice.init) ?? able)
+    }
+
+    func hasMember(meeting requirement: [String: String]) -> Bool {
+        base.view.members.contains { $0.takes(requirement) }
     }
 }
 
@@ -181,17 +200,19 @@ extension Candidates {
     ///
     /// - Parameter nodes: the child's recorded nodes, or a custom strategy's answer. The strategy is never called here,
     ///   because it may be slow.
-    package mutating func owner(of id: ChildID, hash: UInt64, kind: ProcessKind?, on nodes: [NodeName]) -> NodeName? {
+    package mutating func owner(
+        of id: ChildID, hash: UInt64, kind: ProcessKind?, on nodes: [NodeName], requires: [String: String] = [:]
+    ) -> NodeName? {
         let narrow = narrowChoice(for: kind)
-        if nodes.isEmpty, narrow == nil, method == .hashed { return owner(ofHash: hash) }
-        let choice = working(for: kind, among: narrow)
+        if nodes.isEmpty, narrow == nil, requires.isEmpty, method == .hashed { return owner(ofHash: hash) }
+        let (able, choice) = choices(for: kind, among: narrow, requires)
         // A node that was named keeps a child that fails on it, unless it was only chosen for its load.
-        if let host = nodes.first(where: (loadMeasurement == nil ? narrow ?? base : choice).contains) { return host }
+        if let host = nodes.first(where: (loadMeasurement == nil ? able : choice).contains) { return host }
         switch method {
         case .hashed: return choice.owner(ofHash: hash)
         case .guided: return nodes.isEmpty || nodes.contains(.anywhere) ? choice.owner(ofHash: hash) : nil
         case .asked:
-            // If the chosen nodes are present but lack the kind, fall back to hashing.
+            // If the chosen nodes are present but lack the kind or a label, fall back to hashing.
             let isFree = nodes.contains(.anywhere) || nodes.contains(where: base.contains)
             return isFree ? choice.owner(ofHash: hash) : nil
         }
@@ -199,11 +220,12 @@ extension Candidates {
 
     /// The owner of a child, and those that would own it next.
     package mutating func ranking(
-        hash: UInt64, kind: ProcessKind?, on nodes: [NodeName], count: Int = Limits.moveTargets + 1
+        hash: UInt64, kind: ProcessKind?, on nodes: [NodeName], requires: [String: String] = [:],
+        count: Int = Limits.moveTargets + 1
     ) -> [NodeName] {
         let narrow = narrowChoice(for: kind)
-        let choice = working(for: kind, among: narrow)
-        let named = method == .hashed ? [] : nodes.filter((narrow ?? base).contains)
+        let (able, choice) = choices(for: kind, among: narrow, requires)
+        let named = method == .hashed ? [] : nodes.filter(able.contains)
         if method == .guided, !nodes.isEmpty, !nodes.contains(.anywhere) { return named }
         return named + choice.ranking(ofHash: hash, copies: count).filter { !named.contains($0) }
     }

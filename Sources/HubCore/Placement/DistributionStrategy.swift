@@ -6,6 +6,8 @@
 /// call, as hashing does. ``place(_:_:copies:in:)`` is called once with the full child definitions, and its result is
 /// recorded, so it can use load, randomness or the start options.
 ///
+/// For children that require labels, the view has only the members with those labels. So a batch may come in parts.
+///
 /// ```swift
 /// struct ByName: DistributionStrategy {
 ///     func owners(of children: [ChildID], copies: Int, in view: PlacementView) -> [[NodeName]] {

@@ -58,8 +58,46 @@ extension PlacementQuestion {
     /// - Throws: ``HubError`` if the strategy rejects a start or places it invalidly.
     package func answer(of strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
         if children.contains(where: bypassesStrategy) { return try answerWithoutSome(of: strategy) }
-        if case .owners = reason { return .owners(owners(of: strategy)) }
         if isStart, let options { try strategy.validate(children, options) }
+        guard children.contains(where: { !$0.requires.isEmpty }) else { return try choice(of: strategy) }
+        if isStart, options?.isDeclared != true { for child in children { try checkNamedNodesAreFit(for: child) } }
+        return try strategy is GuidedDistribution ? choice(of: strategy) : choiceAmongFitMembers(of: strategy)
+    }
+
+    /// Asks the strategy once for each set of fit members, and shows it only those. A child without any is not asked
+    /// about: it keeps its recorded nodes, or else goes by hashing to the fit members that join.
+    private func choiceAmongFitMembers(of strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
+        let isLost = if case .lost = reason { true } else { false }
+        var isRecorded = isLost
+        var rows = children.map { isLost ? $0.nodes : [.anywhere] }
+        let groups = Dictionary(grouping: children.indices) { index in
+            let requires = children[index].requires
+            return view.members.indices.filter { requires.isEmpty || view.members[$0].takes(requires) }
+        }
+        for (fit, indices) in groups.sorted(by: { $0.value[0] < $1.value[0] }) where !fit.isEmpty {
+            var part = self
+            part.children = indices.map { children[$0] }
+            part.view.members = fit.map { view.members[$0] }
+            let answer = try part.choice(of: strategy)
+            if case .nodes = answer { isRecorded = true }
+            let isComplete = answer.rows.count == indices.count
+            for (place, index) in indices.enumerated() {
+                rows[index] = isComplete ? answer.rows[place] : isLost ? [] : [.anywhere]
+            }
+        }
+        return isRecorded ? .nodes(rows) : .owners(rows)
+    }
+
+    private func checkNamedNodesAreFit(for child: Child) throws(HubError) {
+        let named = nodes(of: child)
+        for member in view.members where named.contains(member.name) && !member.labels.meet(child.requires) {
+            let why = "\(child.id) requires \(child.requires.asLabels), which \(member.name) lacks: name other nodes"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+    }
+
+    private func choice(of strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
+        if case .owners = reason { return .owners(owners(of: strategy)) }
         guard let rows = strategy.place(children, options, copies: 1, in: view) else {
             if isStart, let child = children.first(where: { !nodes(of: $0).isEmpty && !isAsleep($0.id) }) {
                 throw .unread(child.id)

@@ -52,6 +52,7 @@ struct DesiredExtra: Equatable, Sendable {
     var placedOn: [NodeName] = []
     var revision = 0
     var idle: Duration?
+    var requires: [String: String] = [:]
     /// At most one element.
     var history: [History] = []
 

@@ -157,6 +157,8 @@ extension Registry {
         return Families.Stop(since: since(of: slot), operation: reason.operation)
     }
 
-    /// Whether a member runs 1.6, which neither stops nor places children by their parents.
-    var hasMemberWithoutParents: Bool { peers.indices.contains { peers[$0].isMember && !peers[$0].knowsParents } }
+    /// The members that run 1.6, which knows neither parents nor requirements.
+    var membersWithoutParents: Set<NodeName> {
+        Set(peers.indices.filter { peers[$0].isMember && !peers[$0].knowsParents }.map { peers[$0].name })
+    }
 }

@@ -342,7 +342,7 @@ extension Registry {
         desiredEntries[slot.index].restart = child.restart
         let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
-            placedOn: placedOn, revision: child.revision, idle: child.idle, history: history)
+            placedOn: placedOn, revision: child.revision, idle: child.idle, requires: child.requires, history: history)
         if !placedOn.isEmpty { counts.placed += 1 }
         setLink(child.link, of: slot)
         if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }

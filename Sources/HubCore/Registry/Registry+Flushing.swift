@@ -252,7 +252,7 @@ extension DesiredChild {
     /// The approximate size on the wire.
     var weight: Int {
         guard case .running(let child, let placedOn) = content else { return 64 }
-        return 96 + child.arguments.count + child.metadata.adding(child.link).packedBytes + child.tags.count * 32
+        return 96 + child.arguments.count + child.metadata.adding(child.reserved).packedBytes + child.tags.count * 32
             + placedOn.count * 32
     }
 }

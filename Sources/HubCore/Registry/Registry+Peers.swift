@@ -216,11 +216,27 @@ extension Registry {
 
     /// Marks a slice as lost. Its copies are ignored from now on, and removed in the background.
     mutating func lose(slice: Int) {
+        if !settings.lostNodeGrace.isEmpty { noteLastHosted(in: slice) }
         slices[slice].state = .lost
         slices[slice].resync = nil
         slices[slice].removals = []
         slices[slice].early = []
         for index in peers.indices { peers[index].relays.removeAll { Int($0.slice) == slice } }
+    }
+
+    /// A node that restarts at once loses its slice before its old incarnation leaves the view.
+    private mutating func noteLastHosted(in slice: Int) {
+        var hosted: [ProcessKind: [ChildID]] = [:]
+        for var index in [slices[slice].list.head, slices[slice].loose.head] {
+            while index != .none {
+                let slot = Slot(copies[index].child)
+                if let kind = kind(of: slot), settings.lostNodeGrace[kind] != nil, copy(index).status.hostsChild {
+                    hosted[kind, default: []].append(id(of: slot))
+                }
+                index = copies[index].next
+            }
+        }
+        lastHosted[slices[slice].hubBoot.incarnation] = hosted
     }
 
     /// Returns the peer index of a message's sender, or `nil` if the message is invalid or from an outdated hub boot.

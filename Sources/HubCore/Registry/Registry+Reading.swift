@@ -132,6 +132,17 @@ extension Registry {
         desiredEntries[slot.index].extra != .none && !extras[desiredEntries[slot.index].extra].placedOn.isEmpty
     }
 
+    @inline(__always)
+    func hasRequirement(_ slot: Slot) -> Bool {
+        desiredEntries[slot.index].extra != .none && !extras[desiredEntries[slot.index].extra].requires.isEmpty
+    }
+
+    /// The labels that the child's host must have.
+    @inline(__always)
+    package func requirement(of slot: Slot) -> [String: String] {
+        desiredEntries[slot.index].extra == .none ? [:] : extras[desiredEntries[slot.index].extra].requires
+    }
+
     /// Where the recorded decision places the child; empty if nothing was recorded.
     @inline(__always)
     package func placedOn(_ slot: Slot) -> [NodeName] {
@@ -173,6 +184,7 @@ extension Registry {
             child.shutdown = extras[row.extra].shutdown
             child.revision = extras[row.extra].revision
             child.idle = extras[row.extra].idle
+            child.requires = extras[row.extra].requires
         }
         child.link = families.link(of: slot)
         return child

@@ -24,6 +24,8 @@ package struct Registry: Sendable {
     var kinds = KindNames()
     var tags = TagIndex()
     var families = Families()
+    /// The children with a grace period in each slice that was lost, until the view shows what became of its node.
+    var lastHosted: [Incarnation: [ProcessKind: [ChildID]]] = [:]
 
     var copies = Pool<CopyRow>(blank: CopyRow())
     var targets = Pool<CopyTarget>(blank: CopyTarget())

@@ -28,6 +28,8 @@ package struct RegistrySettings: Equatable, Sendable {
     package var hasHashRange = false
     /// The kinds whose states a shared store keeps.
     package var storedKinds: Set<ProcessKind> = []
+    /// The kinds whose children wait for a lost host, and for how long.
+    package var lostNodeGrace: [ProcessKind: Duration] = [:]
 
     package init() {}
 }

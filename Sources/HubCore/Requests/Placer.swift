@@ -56,7 +56,9 @@ extension Placer {
             guard let slot = hub.registry.slot(of: reference), hub.registry.desired(of: slot) == .running,
                 let kind = hub.registry.kind(of: slot)
             else { continue }
-            children.append(Child(id: hub.registry.id(of: slot), kind: kind))
+            var child = Child(id: hub.registry.id(of: slot), kind: kind)
+            child.requires = hub.registry.requirement(of: slot)
+            children.append(child)
             known.append(reference)
         }
         if children.isEmpty { return true }

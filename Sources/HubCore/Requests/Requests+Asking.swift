@@ -126,7 +126,7 @@ extension Requests {
                 failed.append(ItemAnswer(place: place, result: .decided(.failed(.unknown), stamp: .zero)))
                 continue
             }
-            if let why = refusalForParent(operation.work, index, &hub) ?? refusalOfUpdate(operation.work, index, &hub) {
+            if let why = refusal(of: operation.work, index, &hub) {
                 failed.append(ItemAnswer(place: place, result: .decided(.failed(.refused(why)), stamp: .zero)))
                 continue
             }
@@ -169,6 +169,14 @@ extension Requests {
             operation.noteAsked(owner, for: places, of: chunk, at: hub.now)
             hub.send(.asked(request), to: owner)
         }
+    }
+
+    /// Why the operation's item at `index` cannot go ahead, as far as this node can tell. An owner that runs 1.6 would
+    /// not check that.
+    private func refusal(of work: AskedOperation.Work, _ index: Int, _ hub: inout HubContext) -> String? {
+        if case .change(let item) = work { return hub.refusal(of: item) }
+        if case .start(let children, _) = work, let why = hub.refusal(ofRequirement: children[index]) { return why }
+        return refusalForParent(work, index, &hub) ?? refusalOfUpdate(work, index, &hub)
     }
 
     /// Why the operation must not update the child at `index`, if that is what it asks for.
@@ -245,7 +253,7 @@ extension Requests {
         case .undo: return .undo(stopItems(of: operation, chunk, places, &hub))
         case .change(var item):
             item.known = knownStamp(of: item.child, &hub)
-            if item.metadata != nil { item.link = hub.link(ofRunning: item.child) }
+            if item.metadata != nil { item.reserved = hub.reservedFields(of: item.child) }
             return .change(item)
         }
     }

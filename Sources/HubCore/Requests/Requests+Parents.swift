@@ -7,7 +7,6 @@
 extension Requests {
     /// Why the operation's item at `index` cannot go ahead because of a parent, as far as this node can tell.
     func refusalForParent(_ work: AskedOperation.Work, _ index: Int, _ hub: inout HubContext) -> String? {
-        if case .change(let item) = work { return hub.refusal(of: item) }
         guard case .start(let children, let options) = work,
             children[index].link != nil || !hub.registry.families.isEmpty
         else { return nil }

@@ -55,7 +55,18 @@ extension PlacementView {
     }
 }
 
+extension [String: String] {
+    /// Whether these labels of a node include all the required ones.
+    package func meet(_ requirement: Self) -> Bool { requirement.allSatisfy { self[$0.key] == $0.value } }
+
+    /// As in `gpu=yes, region=eu`.
+    package var asLabels: String { map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ", ") }
+}
+
 extension PlacementView.Candidate {
+    /// Whether the member can be chosen for a child with this requirement.
+    func takes(_ requirement: [String: String]) -> Bool { weight > 0 && labels.meet(requirement) }
+
     package init(_ member: Member) {
         self.init(
             name: member.name, weight: member.traits.weight, zone: member.traits.zone, labels: member.traits.labels)

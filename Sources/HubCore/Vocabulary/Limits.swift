@@ -159,8 +159,15 @@ package enum Limits {
     /// The encoded arguments of a child. Leaves room in a frame for its other fields.
     package static let childArgumentBytes = 512 << 10
     package static let metadataBytes = 4 << 10
-    /// Leaves room for the link to the parent, which travels with the metadata. 1.6 reads no more than `metadataBytes`.
-    package static let metadataBytesWithParent = metadataBytes - 512
+    /// Leaves room for the ``ReservedFields``, which travel with the metadata. 1.6 reads no more than `metadataBytes`.
+    package static let metadataBytesBesideReserved = metadataBytes - 512
+    /// The number of labels that a child may require, and the bytes of all their keys and values. They fit that room.
+    package static let requiredLabels = 8
+    package static let requirementBytes = 384
+    /// The longest grace period for a lost node.
+    package static let lostNodeGrace = Duration.seconds(86_400)
+    /// The children in one message about a grace period. With the longest ids, that is 256 KiB.
+    package static let graceRows = 1_024
     package static let metadataDepth = 16
     /// How many ancestors a child may have. Finding its owner reads each of them.
     package static let treeDepth = 8

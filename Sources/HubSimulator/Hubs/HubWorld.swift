@@ -329,7 +329,9 @@ final class HubWorld {
         let deadline = Duration.nanoseconds(request.deadline)
         switch request.asks {
         case .launch(let kind):
-            hub.start(ids.map { Child(id: $0, kind: ProcessKind(kind)) }, StartOptions(deadline: deadline))
+            var children = ids.map { Child(id: $0, kind: ProcessKind(kind)) }
+            for index in children.indices where request.requiresLabel { children[index].requires = HubConditions.label }
+            hub.start(children, StartOptions(deadline: deadline))
         case .end: hub.stop(ids, StopOptions(deadline: deadline))
         case .update(let value):
             let children = ids.compactMap { id -> Child? in

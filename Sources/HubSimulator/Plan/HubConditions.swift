@@ -74,6 +74,11 @@ package struct HubConditions: Hashable, Sendable {
     package var isHalfPubSub = false
     /// After how many failures the kinds that fail at once give up.
     package var giveUpAfter: Int?
+    /// The grace period of the kind `ok`, and the seats that have the ``label``. Only scenarios set them.
+    package var lostNodeGrace = Duration.zero
+    package var labelled: [Int] = []
+
+    static let label = ["region": "eu"]
 
     package init() { setup.partition = .divergence }
 
@@ -96,6 +101,7 @@ package struct HubConditions: Hashable, Sendable {
         if Behaviour(name).handsOver { kind.saving = .synchronous; kind.replication = .synchronous }
         kind.isEntity = hasEntities && !name.isSystem && [.ok, .slow, .lazy].contains(Behaviour(name))
         kind.startDeadline = limits.startDeadline
+        if name.rawValue == Behaviour.ok.rawValue { kind.lostNodeGrace = lostNodeGrace }
         if [.crash, .flaky].contains(Behaviour(name)) {
             kind.restarts = setup.restarts
             kind.restarts?.giveUpAfter = giveUpAfter

@@ -180,6 +180,8 @@ package struct Expectation: Hashable, Sendable {
         case runs([String], on: Int?)
         /// Each child runs once, with the arguments of this update, and every registry has them.
         case updated([String], with: UInt8)
+        /// These children are desired, and run nowhere.
+        case waits([String])
         /// These children are neither running nor desired.
         case gone([String])
         /// Whether any child runs on the node.
@@ -196,6 +198,8 @@ package struct Request: Hashable, Sendable {
     package var children: [String]
     package var asks: Asks
     package var deadline: Time
+    /// Whether the launched children may run only on the labelled nodes.
+    package var requiresLabel = false
 
     package enum Asks: Hashable, Sendable {
         case launch(as: String)
@@ -218,7 +222,7 @@ package struct Request: Hashable, Sendable {
     package var words: String {
         let (verb, kind) =
             switch asks {
-            case .launch(let kind): ("launch", " as \(kind)")
+            case .launch(let kind): ("launch", " as \(kind)" + (requiresLabel ? " requiring label" : ""))
             case .end: ("end", "")
             case .retag: ("retag", "")
             case .update(let value): ("update", " with \(value)")

@@ -57,6 +57,8 @@ struct ScenarioReader {
     private var addressesAreShown: Bool?
     private var distance: Time?
     private var hasGossip = false
+    private var labelled: [Int] = []
+    private var grace: Time = 0
     private var settings: [String] = []
 
     var finished: Plan {
@@ -84,6 +86,8 @@ struct ScenarioReader {
         if let hubs { conditions.hubs = hubs }
         if !requests.isEmpty { conditions.hubs = max(1, conditions.hubs) }
         if isAuthoritySlow { conditions.isAuthoritySlow = true }
+        conditions.labelled = labelled
+        conditions.lostNodeGrace = .nanoseconds(grace)
         guard let tombstoneLifetime else { return }
         conditions.setup.stopRetention = .nanoseconds(tombstoneLifetime)
         conditions.setup.synchronization = .pubSub(interval: .seconds(1))
@@ -112,6 +116,8 @@ struct ScenarioReader {
         case ("callers", 2): callers = Int(try number(words[1], in: 0...16))
         case ("authority", 2) where words[1] == "slow": isAuthoritySlow = true
         case ("addresses", 2) where words[1] == "shown": addressesAreShown = true
+        case ("labelled", 2): labelled = try seats(words[1])
+        case ("grace", 2): grace = try span(words[1])
         case ("regions", 2): distance = try span(words[1])
         case ("tombstones", 2): tombstoneLifetime = try span(words[1])
         default: throw Reason(text: "not a line of a scenario")
@@ -254,6 +260,7 @@ extension ScenarioReader {
         case (let names?, 4) where words[1] == "runs" && words[2] == "on":
             return .runs(try children(names), on: try seat(words[3]))
         case (let names?, 3) where words[1] == "is" && words[2] == "gone": return .gone(try children(names))
+        case (let names?, 2) where words[1] == "waits": return .waits(try children(names))
         case (let names?, 4) where words[1] == "has" && words[2] == "arguments":
             return .updated(try children(names), with: UInt8(try number(words[3], in: 0...255)))
         case (let node?, 3) where words[1] == "hosts" && ["something", "nothing"].contains(words[2]):
@@ -294,6 +301,7 @@ extension ScenarioReader {
             case "as" where isStart && Behaviour(rawValue: String(value)) != nil:
                 request.asks = .launch(as: String(value))
             case "with" where words[0] == "update": request.asks = .update(with: UInt8(try number(value, in: 0...255)))
+            case "requiring" where isStart && value == "label": request.requiresLabel = true
             case "within": request.deadline = try span(value)
             default: throw Reason(text: "\(word) \(value) is nothing to ask for")
             }

@@ -49,6 +49,8 @@ extension HubMessage: Described {
         case .selfFenced(let isSelfFenced): (nil, .shown("stranded \(isSelfFenced)"))
         case .saving(let report): (nil, .shown("saving: \(report)"))
         case .fitness(let message): (nil, .shown("fitness: \(message)"))
+        // Only scenarios have grace periods.
+        case .grace(let news): (nil, .shown("\(news.children.words) wait for \(news.host)"))
         case .votes(let message): (nil, .shown("votes: \(message)"))
         // No simulated hub has a configuration that changes.
         case .declares(let children): (nil, .shown("declares \(children.words)"))

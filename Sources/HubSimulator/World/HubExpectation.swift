@@ -24,6 +24,7 @@ struct HubExpectation {
             let arguments = SimulatedInstance.arguments(ofUpdate: value)
             return children.lazy.compactMap { fault(of: ChildID($0), on: nil) ?? fault(of: ChildID($0), arguments) }
                 .first
+        case .waits(let children): return children.lazy.compactMap { faultOfWaiting(ChildID($0)) }.first
         case .gone(let children):
             for child in children {
                 if let fault = faultOfGone(ChildID(child)) { return fault }
@@ -56,6 +57,14 @@ struct HubExpectation {
             if running != arguments { return "\(child) runs with \(running)" }
             let desired = hub.inspect { machine in machine.registry.peek(child).flatMap(machine.registry.child(of:)) }
             if desired?.arguments != arguments { return "\(hub.name) desires \(child) with other arguments" }
+        }
+        return nil
+    }
+
+    private func faultOfWaiting(_ child: ChildID) -> String? {
+        for hub in hubs {
+            if hub.open[child] != nil { return "\(child) runs on \(hub.name)" }
+            if hub.rows[child] == nil { return "readers of \(hub.name) do not know \(child)" }
         }
         return nil
     }

@@ -63,8 +63,10 @@ extension World {
         node.incarnation = newIncarnation(of: node.seat)
         var settings = plan.conditions.membership
         meddler?.change(&settings)
+        let traits = NodeTraits(labels: plan.conditions.hubs.labelled.contains(node.seat) ? HubConditions.label : [:])
         node.machine = NodeMachine(
-            name: node.name, incarnation: node.incarnation, settings: settings, seed: machineSeeds.next())
+            name: node.name, incarnation: node.incarnation, traits: traits, settings: settings,
+            seed: machineSeeds.next())
         node.links = LinkMachine(
             node: node.name, incarnation: node.incarnation, limits: plan.conditions.links, seed: machineSeeds.next())
         node.contest = NameContest(begun: node.clock.instant(at: now), using: &machineSeeds)

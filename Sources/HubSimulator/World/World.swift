@@ -234,7 +234,7 @@ extension Expectation.Condition {
         case .stands(let seat, _), .exited(let seat): seat
         case .runs(_, let seat): seat ?? 0
         case .hosts(let seat, _): seat
-        case .nobodyDied, .gone, .updated: 0
+        case .nobodyDied, .gone, .waits, .updated: 0
         }
     }
 }

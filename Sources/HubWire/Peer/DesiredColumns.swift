@@ -73,7 +73,9 @@ extension ByteWriter {
             writer.prefixed(child.arguments)
         }
         try column(children) { writer, child throws(WireFault) in
-            if !child.metadata.isEmpty || child.link != nil { try writer.metadata(child.metadata.adding(child.link)) }
+            if !child.metadata.isEmpty || !child.reserved.isEmpty {
+                try writer.metadata(child.metadata.adding(child.reserved))
+            }
             if !child.tags.isEmpty { try writer.tags(child.tags) }
             if child.shutdown != Limits.childShutdown {
                 writer.varint(UInt64(max(0, child.shutdown.wholeNanoseconds)))
@@ -219,7 +221,7 @@ struct ChildColumns {
             arguments: Array(try arguments.prefixed(limit: Limits.childArgumentBytes)), restart: traits.restart)
         if traits.contains(.hasMetadata) {
             child.metadata = try others.metadata()
-            child.link = child.metadata.removeLink()
+            child.reserved = child.metadata.removeReservedFields()
         }
         if traits.contains(.hasTags) { child.tags = try others.tags() }
         if traits.contains(.hasShutdown) { child.shutdown = .nanoseconds(Int64(clamping: try others.varint())) }
@@ -250,7 +252,7 @@ struct DesiredTraits: OptionSet {
     init(_ child: Child) {
         // The second and third bit are the restart policy.
         var traits = DesiredTraits(rawValue: 1 | child.restart.rawValue << 1)
-        if !child.metadata.isEmpty || child.link != nil { traits.insert(.hasMetadata) }
+        if !child.metadata.isEmpty || !child.reserved.isEmpty { traits.insert(.hasMetadata) }
         if !child.tags.isEmpty { traits.insert(.hasTags) }
         if child.shutdown != Limits.childShutdown { traits.insert(.hasShutdown) }
         self = traits

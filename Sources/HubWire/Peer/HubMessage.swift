@@ -29,6 +29,7 @@ private enum Tag: UInt8 {
     case votes = 18
     case failingKinds = 19
     case steadyKinds = 20
+    case grace = 21
 }
 
 extension HubMessage {
@@ -95,6 +96,9 @@ extension HubMessage {
             case .votes(let message):
                 writer.u8(Tag.votes.rawValue)
                 try message.encode(into: &writer)
+            case .grace(let news):
+                writer.u8(Tag.grace.rawValue)
+                try news.encode(into: &writer)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -180,8 +184,26 @@ extension HubMessage {
             return .signals(signals, try fields.stamp())
         case .fitness: return try FitnessMessage(from: &fields).map(HubMessage.fitness)
         case .votes: return try VoteMessage(from: &fields).map(HubMessage.votes)
+        case .grace: return .grace(try GraceNews(from: &fields))
         case nil: return nil
         }
+    }
+}
+
+extension GraceNews {
+    fileprivate func encode(into writer: inout ByteWriter) throws(WireFault) {
+        try writer.name(host)
+        try writer.name(kind)
+        writer.varint(UInt64(max(0, remaining.wholeNanoseconds)))
+        try writer.rowCount(children.count)
+        try writer.names(children)
+    }
+
+    fileprivate init(from reader: inout ByteReader) throws(WireFault) {
+        self.init(
+            host: try reader.name(), kind: try reader.name(),
+            remaining: .nanoseconds(Int64(clamping: try reader.varint())),
+            children: try reader.names(try reader.rowCount()))
     }
 }
 

@@ -305,7 +305,7 @@ extension ChangeItem {
         writer.stamp(known)
         let flags: UInt8 = (isRestart ? 4 : 0) | (isTemporary ? 8 : 0) | (isFresh ? 16 : 0)
         writer.u8((metadata == nil ? 0 : 1) | (tags == nil ? 0 : 2) | flags)
-        if let metadata { try writer.metadata(metadata.adding(link)) }
+        if let metadata { try writer.metadata(metadata.adding(reserved)) }
         if let tags { try writer.tags(tags) }
     }
 
@@ -316,7 +316,7 @@ extension ChangeItem {
         self.init(
             child: child, known: known, metadata: parts & 1 == 0 ? nil : try reader.metadata(),
             tags: parts & 2 == 0 ? nil : try reader.tags())
-        link = metadata?.removeLink()
+        reserved = metadata?.removeReservedFields() ?? ReservedFields()
         isRestart = parts & 4 != 0
         isTemporary = parts & 8 != 0
         isFresh = parts & 16 != 0

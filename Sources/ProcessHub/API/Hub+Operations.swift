@@ -25,10 +25,12 @@ extension Hub {
     @discardableResult
     public func start<P: HubProcess>(
         _ type: P.Type, id: ChildID, _ arguments: P.Arguments, parent: ChildID? = nil,
-        metadata: [String: MetadataValue] = [:],
+        requires: [String: String] = [:], metadata: [String: MetadataValue] = [:],
         tags: Set<String> = [], restart: RestartPolicy = .permanent, options: StartOptions = StartOptions()
     ) async throws(HubError) -> P {
-        let child = Child(type, id: id, arguments, parent: parent, metadata: metadata, tags: tags, restart: restart)
+        let child = Child(
+            type, id: id, arguments, parent: parent, requires: requires, metadata: metadata, tags: tags,
+            restart: restart)
         let tracker = runtime.start([child], options)
         _ = try await outcome(of: tracker).started(resolver).get()
         return try process(id, as: type)
@@ -37,13 +39,13 @@ extension Hub {
     /// Starts one child that needs no arguments and waits until it runs. See the form with arguments.
     @discardableResult
     public func start<P: HubProcess>(
-        _ type: P.Type, id: ChildID, parent: ChildID? = nil, metadata: [String: MetadataValue] = [:],
-        tags: Set<String> = [],
+        _ type: P.Type, id: ChildID, parent: ChildID? = nil, requires: [String: String] = [:],
+        metadata: [String: MetadataValue] = [:], tags: Set<String> = [],
         restart: RestartPolicy = .permanent, options: StartOptions = StartOptions()
     ) async throws(HubError) -> P where P.Arguments == NoArguments {
         try await start(
-            type, id: id, NoArguments(), parent: parent, metadata: metadata, tags: tags, restart: restart,
-            options: options)
+            type, id: id, NoArguments(), parent: parent, requires: requires, metadata: metadata, tags: tags,
+            restart: restart, options: options)
     }
 
     /// Starts any number of children and returns immediately.

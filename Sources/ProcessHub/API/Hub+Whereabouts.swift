@@ -57,6 +57,9 @@ extension Hub {
         runtime.driver.inspect { $0.placesByRoots ? $0.registry.ancestors(of: id).last : nil }
     }
 
-    /// What keeps a child from running beside its root, in words that follow "waits for".
-    package func awaitedForRoot(by id: ChildID) -> String? { runtime.driver.inspect { $0.awaitedForRoot(by: id) } }
+    /// What keeps a child from having a node to run on, in words that follow "waits for".
+    package func awaitedForPlacement(by id: ChildID) -> String? {
+        let now = Clock.elapsed()
+        return runtime.driver.inspect { $0.awaitedForPlacement(by: id, at: now) }
+    }
 }

@@ -179,7 +179,25 @@ public struct HubConfiguration: Sendable {
                 outcome: .notExecuted)
         }
         try validateRedundancy()
+        try validateGracePeriods()
         try validateChildren()
+    }
+
+    private func validateGracePeriods() throws(HubError) {
+        for type in processes where type.lostNodeGrace != .zero {
+            func refusal(_ why: String) -> HubError {
+                HubError(.invalidConfiguration, "\(type).lostNodeGrace \(why)", outcome: .notExecuted)
+            }
+            guard (.zero...Limits.lostNodeGrace).contains(type.lostNodeGrace) else {
+                throw refusal("must be from zero to a day, not \(type.lostNodeGrace)")
+            }
+            if type is any Entity.Type {
+                throw refusal("is not for entities, which a call wakes on any node: remove it")
+            }
+            guard redundancy is SingleInstance else {
+                throw refusal("is not for a hub with replicas, which take over at once: remove it, or use another hub")
+            }
+        }
     }
 
     var hasSeveralActive: Bool { redundancy.active(of: "x", among: ["a", "b"]).count > 1 }
@@ -223,6 +241,10 @@ public struct HubConfiguration: Sendable {
         var ids: Set<ChildID> = []
         for child in children {
             try ChildRules.check(child)
+            if !child.requires.isEmpty, processes.contains(where: { $0.kind == child.kind && $0 is any Entity.Type }) {
+                let why = "\(child.id): an entity cannot require labels: use a supervised process"
+                throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+            }
             if distribution is RendezvousHashing, !child.nodes.isEmpty { throw .unread(child.id) }
             guard ids.insert(child.id).inserted else {
                 throw HubError(.alreadyStarted, "the configuration names \(child.id) twice", outcome: .notExecuted)

@@ -13,6 +13,7 @@ extension HubSetup {
         for type in configuration.processes {
             kinds[type.kind]?.startDeadline = type.startDeadline
             kinds[type.kind]?.restarts = configuration.restarts(of: type)
+            kinds[type.kind]?.lostNodeGrace = type.lostNodeGrace
         }
         declared = configuration.children.map(\.id)
         undeclared = configuration.undeclaredChildren

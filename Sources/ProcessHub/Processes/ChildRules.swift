@@ -29,7 +29,7 @@ enum ChildRules {
             throw HubError(.invalidConfiguration, "\(child.id): the revision is negative", outcome: .notExecuted)
         }
         try check(metadata: child.metadata, of: child.id)
-        try checkParent(of: child)
+        if !child.reserved.isEmpty { try checkReservedFields(of: child) }
         try check(tags: child.tags, of: child.id)
         for node in child.nodes { try node.validate() }
     }
@@ -46,8 +46,29 @@ enum ChildRules {
         guard child.nodes.isEmpty, nodes.isEmpty else {
             throw refusal("a child runs on the node of its parent: name the nodes for its root instead")
         }
-        if case let bytes = child.metadata.packedBytes, bytes > Limits.metadataBytesWithParent {
-            throw tooLarge(child.id, "it has a parent, and metadata of \(bytes) bytes", Limits.metadataBytesWithParent)
+    }
+
+    private static func checkReservedFields(of child: Child) throws(HubError) {
+        try checkParent(of: child)
+        if !child.requires.isEmpty { try checkRequirement(of: child) }
+        guard case let bytes = child.metadata.packedBytes, bytes > Limits.metadataBytesBesideReserved else { return }
+        let what = "it has \(child.parent == nil ? "a requirement" : "a parent"), and metadata of \(bytes) bytes"
+        throw tooLarge(child.id, what, Limits.metadataBytesBesideReserved)
+    }
+
+    private static func checkRequirement(of child: Child) throws(HubError) {
+        func refusal(_ why: String) -> HubError {
+            HubError(.invalidConfiguration, "\(child.id): \(why)", outcome: .notExecuted)
+        }
+        if child.parent != nil { throw refusal("a child runs on the node of its parent: give `requires` to its root") }
+        // A call or a timer wakes a sleeper on the node that its id hashes to, before anything has read its requirement.
+        if child.idle != nil { throw refusal("a child that requires labels cannot sleep: remove `idle`") }
+        guard child.requires.count <= Limits.requiredLabels else {
+            throw tooLarge(child.id, "it requires \(child.requires.count) labels", Limits.requiredLabels)
+        }
+        let bytes = child.requires.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
+        guard bytes <= Limits.requirementBytes else {
+            throw tooLarge(child.id, "the required labels have \(bytes) bytes", Limits.requirementBytes)
         }
     }
 

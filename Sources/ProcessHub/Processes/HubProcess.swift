@@ -40,6 +40,9 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
     static var startDeadline: Duration { get }
     /// Changes how this kind is restarted after a failure. `restarts` arrives as ``HubConfiguration/restarts``.
     static func configure(restarts: inout RestartSettings)
+    /// How long the processes of a lost node wait for a node of that name, before they start elsewhere: at most a day.
+    /// Not for entities, or hubs with replicas. See <doc:Strategies#Waiting-for-a-lost-node>.
+    static var lostNodeGrace: Duration { get }
 
     /// The types that the kind needs in ``HubConfiguration/dependencies``. A hub that lacks one cannot be created.
     static var dependencies: [any Any.Type] { get }
@@ -80,6 +83,8 @@ extension HubProcess {
     public static var startDeadline: Duration { StartOptions.defaultDeadline }
     /// By default, it keeps the hub's settings.
     public static func configure(restarts: inout RestartSettings) {}
+    /// By default zero, so the processes of a lost node start elsewhere at once.
+    public static var lostNodeGrace: Duration { .zero }
     /// By default empty, so creating the hub checks no dependency for this kind.
     public static var dependencies: [any Any.Type] { [] }
     /// By default, keys are kept for a day, and the last 1,000 with their answers.

@@ -106,13 +106,15 @@ extension Hub {
         !runtime.driver.isIdle || node.instances.all.contains { $0.read { $0.body == .over && $0.isPaused } }
     }
 
-    /// How long each process that has failed still waits for its restart.
+    /// How long each process that has failed still waits for its restart, and each grace period still lasts.
     package var backoffs: [Duration] {
         let now = Clock.elapsed()
-        return runtime.driver.inspect { $0.nextTries }.filter { $0 > now }.map(now.duration(to:))
+        return runtime.driver.inspect { $0.nextTries + $0.gracePeriodEnds }.filter { $0 > now }.map(now.duration(to:))
     }
 
-    /// Makes failures older and backoffs shorter, just before the test's clock advances by `time`.
+    package var hasGracePeriods: Bool { runtime.driver.inspect { !$0.gracePeriodEnds.isEmpty } }
+
+    /// Makes failures older, and backoffs and grace periods shorter, just before the test's clock advances by `time`.
     package func clockAdvances(by time: Duration) { runtime.driver.post(.clockAdvances(by: time)) }
 
     /// Begins the restarts that have become due, now that the test's clock has advanced.

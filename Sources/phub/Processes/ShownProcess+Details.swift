@@ -12,6 +12,7 @@ extension ShownProcess {
         if let text = try? arguments.map(JSONEncoder.admin.encode) {
             lines.append("arguments: " + String(decoding: text, as: UTF8.self))
         }
+        if let requires { lines.append("requires: \(requires.asLabels)") }
         if let parent { lines.append("parent: \(parent)") }
         if let children, let childCount {
             let more = childCount > children.count ? ", and \(childCount - children.count) more" : ""

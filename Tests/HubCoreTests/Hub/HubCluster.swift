@@ -84,6 +84,7 @@ final class HubCluster {
     /// What arrives of a message.
     var censor: (HubMessage) -> HubMessage? = { $0 }
     var settings = HubSettings()
+    var labels: [NodeName: [String: String]] = [:]
     /// How nodes went that are in a view no longer; who is not named here fell silent.
     var departures: [Departure] = []
     /// Those in the shared store, by run.
@@ -181,7 +182,7 @@ final class HubCluster {
         let members = names.sorted().map {
             var member = Member(
                 name: $0, incarnation: self[$0].incarnation,
-                traits: NodeTraits(weight: idle.contains($0) ? 0 : 1), hubs: ["hub"],
+                traits: NodeTraits(weight: idle.contains($0) ? 0 : 1, labels: labels[$0] ?? [:]), hubs: ["hub"],
                 service: (draining + cordoned).contains($0) ? .draining : .inService)
             member.isClosed = cordoned.contains($0)
             if flapping.contains($0) { member.service = .damped }
@@ -204,6 +205,22 @@ final class HubCluster {
     func renew(_ name: NodeName) {
         self[name].incarnation = Incarnation(rawValue: nextIncarnation)
         nextIncarnation += 1
+    }
+
+    /// Makes the others take this node for one that runs 1.6.
+    func pretendOlder(_ name: NodeName) {
+        let old = self[name].incarnation
+        censor = { message in
+            guard case .registry(var registry) = message, registry.birth.incarnation == old else { return message }
+            if case .compare(var summary) = registry.body {
+                summary.knowsParents = false
+                registry.body = .compare(summary)
+            } else if case .compared(var summary, let buckets) = registry.body {
+                summary.knowsParents = false
+                registry.body = .compared(summary, buckets: buckets)
+            }
+            return .registry(registry)
+        }
     }
 
     // MARK: - Users

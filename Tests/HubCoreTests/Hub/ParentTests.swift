@@ -205,7 +205,9 @@ struct ParentTests {
         _ = move("root", to: "b", cluster)
         cluster.run(.seconds(10))
         #expect(cluster.hosts(of: "rare") == ["a"])
-        #expect(cluster["a"].machine.awaitedForRoot(by: "rare")?.hasSuffix("which b does not") == true)
+        #expect(
+            cluster["a"].machine.awaitedForPlacement(by: "rare", at: cluster.now)?.hasSuffix("which b does not") == true
+        )
         cluster.stop(["root"], on: "c")
         #expect(cluster.run(.seconds(5)) { cluster.areGone(["rare"]) })
     }
@@ -251,18 +253,7 @@ struct ParentTests {
     func olderMember() {
         let cluster = tree()
         cluster.boot("d")
-        let old = cluster["d"].incarnation
-        cluster.censor = { message in
-            guard case .registry(var registry) = message, registry.birth.incarnation == old else { return message }
-            if case .compare(var summary) = registry.body {
-                summary.knowsParents = false
-                registry.body = .compare(summary)
-            } else if case .compared(var summary, let buckets) = registry.body {
-                summary.knowsParents = false
-                registry.body = .compared(summary, buckets: buckets)
-            }
-            return .registry(registry)
-        }
+        cluster.pretendOlder("d")
         cluster.view(of: Self.names + ["d"], idle: ["d"])
         cluster.run(.seconds(20))
         #expect(Set(Self.below.flatMap(cluster.hosts)).count > 1 && cluster.runsOnceEverywhere(Self.below))

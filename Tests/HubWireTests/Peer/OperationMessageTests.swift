@@ -107,6 +107,7 @@ struct OperationMessageTests {
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
         .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .selfFenced(true),
         .kinds(.failing(asked: ["k", "l"], lacked: ["l"])), .kinds(.steady(["k"])),
+        .grace(GraceNews(host: "b", kind: "k", remaining: .seconds(30), children: ["a", "ü"])),
         .follows(["a", "ü"]), .signals([WakeSignal("a", .awake, stamp), WakeSignal("ü", .stopped, .zero)], stamp),
         .votes(.question(asked: -5)), .votes(.answer(asked: 1, VoteReport(bootID: 2))),
         .votes(

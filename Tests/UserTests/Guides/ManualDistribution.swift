@@ -8,6 +8,20 @@ enum ManualDistributionGuide {
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     }
 
+    // Doc: Strategies.md
+    distributed actor SearchIndex: HubProcess {
+        static var lostNodeGrace: Duration { .seconds(60) }
+
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    }
+    // Doc: end
+
+    static func startInEurope(_ hub: Hub) async throws {
+        // Doc: Strategies.md
+        try await hub.start(Shop.self, id: "paris", requires: ["region": "eu"])
+        // Doc: end
+    }
+
     static func hub(on node: Node) throws -> Hub {
         // Doc: Strategies.md
         let hub = try Hub("shops", on: node) {

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The fields of a child that 1.6 does not know.
+///
+/// On the wire and in stores they are reserved keys of the child's metadata, because 1.6 preserves that, and drops
+/// fields that it does not know. Only the encoder and the decoder see the keys, so no other code has to hide them.
+package struct ReservedFields: Hashable, Sendable {
+    package var link: ParentLink?
+    package var requires: [String: String] = [:]
+
+    package init() {}
+
+    package var isEmpty: Bool { link == nil && requires.isEmpty }
+}
+
+extension [String: MetadataValue] {
+    /// The beginning of the keys that users cannot set.
+    package static var reservedPrefix: String { "$hub." }
+    private static var parentKey: String { "$hub.parent" }
+    private static var requiresKey: String { "$hub.requires" }
+
+    package func adding(_ fields: ReservedFields) -> Self {
+        var all = self
+        if let link = fields.link { all[Self.parentKey] = link.value }
+        if !fields.requires.isEmpty { all[Self.requiresKey] = .map(fields.requires.mapValues(MetadataValue.string)) }
+        return all
+    }
+
+    package mutating func removeReservedFields() -> ReservedFields {
+        var fields = ReservedFields()
+        fields.link = remove(Self.parentKey, as: ParentLink.init)
+        fields.requires = remove(Self.requiresKey, as: Self.labels) ?? [:]
+        return fields
+    }
+
+    /// A value of another form stays, because a user of 1.6 may have chosen that key.
+    private mutating func remove<Field>(_ key: String, as read: (MetadataValue) -> Field?) -> Field? {
+        guard let field = self[key].flatMap(read) else { return nil }
+        self[key] = nil
+        return field
+    }
+
+    private static func labels(_ value: MetadataValue) -> [String: String]? {
+        guard case .map(let values) = value else { return nil }
+        let labels = values.compactMapValues { if case .string(let text) = $0 { text } else { nil } }
+        return labels.count == values.count ? labels : nil
+    }
+}
