@@ -39,6 +39,7 @@ extension Registry {
             }
             if !sendDelta(peerIndex, isAwaited, at: now, budget: &budget, into: &actions) { peerIndex += 1 }
         }
+        isFlushBehind = hasNews
         noteReleased()
         trimLog()
         if isCollectable(at: now) { isCollecting = true }

@@ -81,6 +81,8 @@ package struct Registry: Sendable {
     var receiptsDue: Instant?
     /// Whether there may be changes to send to peers.
     package internal(set) var hasNews = false
+    /// Whether the last flush ran out of budget before it had sent all that peers have room for.
+    var isFlushBehind = false
     /// Whether starts and stops can be accepted: the first full exchange is done, or the node is alone.
     package internal(set) var isReady = false
 

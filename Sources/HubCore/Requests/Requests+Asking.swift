@@ -288,8 +288,12 @@ extension Requests {
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
         operation.setRetry(chunk, at: retryAt)
         for child in operation.unseenSleepers(in: chunk) { recheckAnswers(for: child) }
-        hub.budget -= operation.chunk(chunk)?.items.count ?? 0
-        request(&operation, chunk, &hub)
+        // A tree puts a whole batch on one node. If that is slow, the repeats would use up every budget, and the entries
+        // whose receipts they wait for would never be sent.
+        if !hub.registry.isFlushBehind || hub.registry.families.isEmpty {
+            hub.budget -= operation.chunk(chunk)?.items.count ?? 0
+            request(&operation, chunk, &hub)
+        }
         hub.due.add(.operation(number), at: retryAt)
     }
 
