@@ -2,9 +2,10 @@
 
 // Queries by which a test cluster tells whether durability has work left, or has settled.
 extension DurabilityMachine {
-    /// Whether a lost member is about to be taken off the roster, the list of nodes that may hold states, in a hub
-    /// without a store. Two much longer waits do not count: for the repair of stores on disk, and of a lone node for a
-    /// second one.
+    /// Whether a lost member is about to be taken off the roster, the list of nodes that may hold states.
+    ///
+    /// This counts only where replicas are kept in memory, and at least two nodes are left to replace the lost ones.
+    /// Directories take minutes to repair, and a lone node waits until another joins. No test could wait for either.
     package var isReplacingReplicaStores: Bool {
         settings.hasReplicas && settings.store == .none && placement.hasQuorum
             && !missingReplicaStores.isEmpty && roster.replicaStores.count - missingReplicaStores.count > 1

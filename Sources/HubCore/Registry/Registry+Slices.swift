@@ -90,7 +90,7 @@ extension Registry {
     }
 
     private func position(of slice: Int, for range: SliceRange, isGap: Bool) -> SlicePosition {
-        let isWhole = slices[slice].resync?.goesOn(with: range.trimmed) ?? false
+        let isWhole = slices[slice].resync?.canContinue(with: range.trimmed) ?? false
         let needsResync = slices[slice].needsResync(range.trimmed)
         let number = isWhole ? slices[slice].position : needsResync ? 0 : slices[slice].number
         return SlicePosition(hubBoot: range.hubBoot, number: number, isGap: isGap, isWhole: isWhole)
@@ -166,7 +166,9 @@ extension Registry {
     ///
     /// - Returns: whether the range continues the resync without a gap.
     private mutating func beginResync(_ range: SliceRange, in slice: Int) -> Bool {
-        if let resync = slices[slice].resync, resync.goesOn(with: range.trimmed) { return range.from <= resync.number }
+        if let resync = slices[slice].resync, resync.canContinue(with: range.trimmed) {
+            return range.from <= resync.number
+        }
         guard range.from == 0, slices[slice].resync?.isClosing != true else { return false }
         slices[slice].resync = Slice.Resync()
         return true

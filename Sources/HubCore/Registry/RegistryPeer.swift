@@ -39,13 +39,16 @@ struct RegistryPeer: Equatable, Sendable {
     var relaysChanges: Bool?
     /// Whether the peer may run unregistered children; `nil` until its first summary.
     var hasHashRange: Bool?
-    /// Assumed until its first summary.
+    /// `false` for a node of 1.6, as its first summary shows. Until then it is assumed to be newer.
     var knowsParents = true
+    /// With gossip, a node sends its changes only to a few members, who relay them. Whether the peer is one of those.
     var isRecipient = false
     /// The members to which this node relays the peer's changes.
     var next: [NodeName] = []
+    /// Whether this node sends its changes to the peer itself: without gossip, to a recipient, or while ``isDirect(at:)``.
     var getsChangesDirectly = true
-    /// Changes are sent directly until this instant and up to `directUpTo`, regardless of the strategy.
+    /// A peer that this node coordinates with, as in a move, cannot wait for gossip. It gets changes directly until this
+    /// instant, and until it has acknowledged `directUpTo`.
     var directUntil = Instant(nanoseconds: .min)
     var directUpTo: UInt64 = 0
     /// Children whose entries are queued to be relayed to the peer.

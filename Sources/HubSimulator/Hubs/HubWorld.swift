@@ -66,8 +66,9 @@ final class HubWorld {
     @exclusivity(unchecked) var transactions = TransactionChecker()
     @exclusivity(unchecked) var restores = RestoreChecker()
     @exclusivity(unchecked) var upkeep = UpkeepChecker()
+    /// When each stored run of differences was first seen, to check that it is replaced by a whole state in time.
     var differenceRuns: [[UInt8]: Time] = [:]
-    /// The calls of erasures to system processes, each with the open sends that it was last answered with.
+    /// An erasure asks system processes which sends are still open. This has the last answer to each such call.
     @exclusivity(unchecked) var erasingCalls: [Int: [String]] = [:]
     @exclusivity(unchecked) var service = ServiceChecker()
     /// `nil` unless the profile checks response times.
@@ -207,6 +208,9 @@ final class HubWorld {
     func troubled(until time: Time) { troubledUntil = max(troubledUntil, time) }
 
     /// Whether only graceful joins, leaves and moves happened recently, so no call may fail.
+    ///
+    /// A profile that checks response times knows that exactly. An orderly one has no faults, and only needs time to
+    /// form a cluster that keeps a majority. Any other must have had none for long enough to recover.
     var isSmooth: Bool {
         if let calm = liveness?.calmFrom { return now >= calm }
         if plan.conditions.hubs.isOrderly { return plan.nodes > 2 && now > .seconds(10) }
@@ -233,6 +237,7 @@ final class HubWorld {
         if hasStops, chance.below(3) > 0 {
             return chance.pick(StopChecker.selfStopping + StopChecker.stoppedFromOutside)
         }
+        // An id that is new every 700 ms, so that the first operations on it overlap.
         if plan.profile == .overlaps, chance.below(2) == 0 {
             return ChildID("o\(now / .milliseconds(700) - Time(chance.below(3)))")
         }

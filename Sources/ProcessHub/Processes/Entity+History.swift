@@ -11,6 +11,7 @@ internal import Synchronization
 extension Entity {
     /// The state as its history keeps it; `nil` if it has no encoding.
     var pastState: PastState? {
+        // Encoding renews `lastEncoding`, whose bytes serve here too if their dictionaries and sets are in a fixed order.
         guard lastEncoding != nil, (try? encode(state: state, with: actorSystem.calls.stateCodec)) != nil,
             var last = lastEncoding
         else { return pastState(of: state, keeping: unknownProperties) }
@@ -63,6 +64,7 @@ extension Entity {
     /// - Parameter back: what ``state(goingBackTo:)`` has made of `past`, the state at that time.
     func secrets(lostSince time: UInt64, _ past: PastState, in back: State) async throws -> [String] {
         let declared = Self.secretProperties.filter { !Self.formerProperties.contains(.dropped($0)) }
+        // Another release may have omitted more secrets. After a migration, their paths no longer mean the same.
         let others = past.omitted.filter { past.version == Self.stateVersion && !declaredSecrets.paths.contains($0) }
         guard !declared.isEmpty || !others.isEmpty, let host = id.info?.environment?.history.load() else { return [] }
         let codec = actorSystem.calls.stateCodec
@@ -92,11 +94,14 @@ extension Entity {
     private func continueHistory(_ tail: HistoryTail?, from stored: PastState?, exists: Bool) {
         guard let history = id.info?.entity?.history else { return }
         let codec = actorSystem.calls.stateCodec
+        // A secret of the release that saved the state stays one, while the state has it as an unknown property.
         let saved = SecretProperties(savedWith: tail)
         let kept = declaredSecrets.keeping(saved, in: try? codec.encode(state: state, keeping: unknownProperties)) {
             try? codec.encode(state)
         }
         history.writer.withLock { $0?.secrets = kept }
+        // The stored state is the base of the next record, so it loses all that either release calls secret, also where
+        // a migration has moved it from.
         var former = kept.adding(saved.paths)
         if let stored, stored.version != Self.stateVersion {
             former = former.adding(movedFrom: stored.bytes, to: try? codec.encode(state))

@@ -47,7 +47,7 @@ extension HubRuntime {
                     try ChildRules.checkParent(of: children[index], on: nodes)
                 }
                 if mayHaveSeveralActive, storage == nil { try checkReplicas(of: children[index]) }
-                // While a restore opens, the machine holds back every start but a wake.
+                // While a restore opens, the machine holds starts back. It would let a wake pass, so that is refused here.
                 let phase = status.phase == .open ? .open : status.phase(of: children[index].id)
                 if phase == .closed || (phase == .opening && options.isWake) { throw HubError(restoring: id) }
                 // Hashing ignores preferred nodes, so refuse a new child that names some.
@@ -72,6 +72,7 @@ extension HubRuntime {
         guard let plan = calls.kinds.plan(of: child.kind), plan.handover != nil, plan.replication == nil else { return }
         let redundancy = durability.settings.redundancy
         let view = PlacementView(version: 0, node: calls.name, members: members.map(PlacementView.Candidate.init))
+        // Two made-up nodes show whether the strategy makes only one replica active.
         if redundancy.copies(of: child, in: view) > 1, redundancy.active(of: child.id, among: ["a", "b"]).count == 1 {
             throw HubError(emptyReplicasOf: child.kind)
         }
@@ -170,9 +171,12 @@ extension HubRuntime {
         }
     }
 
+    /// Finds the lookup's children in the stores. Each wait on the way gets only a part of its time, so that the rest is
+    /// left for the read and the operation itself.
     private func sleepers(for lookup: SleeperLookup) async throws -> [ChildID: Sleeper] {
         let isForStart = lookup.purpose == .start || lookup.purpose == .update
         if isForStart, storage?.hasSleepers != true { return [:] }
+        // A declared child that this node has yet to start would look unknown.
         if !isForStart { try await untilDeclared(lookup.children, atMost: lookup.time / 2) }
         if lookup.purpose == .stop {
             return try await epochsOfSleepers(among: lookup.children, within: lookup.time / 4)
