@@ -746,6 +746,33 @@ paths:
         "200": {$ref: "#/components/responses/Change"}
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/rebalance:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [processes]
+      summary: Evens out the nodes of a hub that uses the load balancer, with few moves
+      operationId: rebalance
+      parameters:
+        - {name: preview, in: query, description: Only returns the moves, schema: {type: boolean, default: false}}
+      description: |
+        Needs the full-access token. It answers when every move has ended, with 200 even if some have failed. It gets the
+        code `invalidConfiguration` under another distribution, and `severalHubs` if several hubs use the load balancer
+        and `hub` selects none.
+      responses:
+        "200":
+          description: The moves that were made, and those that failed
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hub, moves, failures]
+                properties:
+                  hub: {type: string}
+                  moves: {type: array, items: {$ref: "#/components/schemas/RebalanceMove"}}
+                  failures: {type: array, items: {$ref: "#/components/schemas/RebalanceMove"}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/Fault"}
   /v1/processes/{id}/erase:
     parameters:
       - {$ref: "#/components/parameters/id"}
@@ -1702,6 +1729,14 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Fault"}
   schemas:
+    RebalanceMove:
+      type: object
+      required: [id, from, to]
+      properties:
+        id: {type: string}
+        from: {type: string}
+        to: {type: string}
+        error: {type: string, description: Why the move failed}
     BulkPage:
       type: object
       required: [count]

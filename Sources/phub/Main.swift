@@ -29,7 +29,8 @@ struct Phub: AsyncParsableCommand {
                 name: "Processes",
                 subcommands: [
                     ProcessesCommand.self, StartCommand.self, StopCommand.self, EraseCommand.self, CallCommand.self,
-                    LookupCommand.self, WhyCommand.self, MoveCommand.self, RestartCommand.self, WatchCommand.self,
+                    LookupCommand.self, WhyCommand.self, MoveCommand.self, RebalanceCommand.self, RestartCommand.self,
+                    WatchCommand.self,
                     KindsCommand.self, FindCommand.self, JobsCommand.self,
                 ]),
             CommandGroup(

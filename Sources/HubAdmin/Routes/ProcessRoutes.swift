@@ -46,6 +46,8 @@ struct ProcessRoutes: Sendable {
             .post("\(one)/call", query: names) { .json(try await NamedCall($0, among: hubs).answer()) }.scoped
                 .logged(as: AdminRoute.call),
             .post("\(one)/move", query: names) { try await move($0) },
+            .post("/v1/rebalance", query: ["hub", "preview"]) { .json(try await rebalance($0)) }
+                .logged(as: "a rebalancing"),
             .post("\(one)/restart", query: names + ["fresh"]) {
                 _ = try await $0.body(NoBody.self)
                 let isFresh = try $0.choice("fresh", ["false", "true"])
@@ -97,6 +99,26 @@ struct ProcessRoutes: Sendable {
         return .json(ChangeAnswer(outcome: isPreview ? "notExecuted" : "executed", hadData: hadData))
     }
 
+    private func rebalance(_ request: AdminRequest) async throws -> RebalanceAnswer {
+        _ = try await request.body(NoBody.self)
+        let isPreview = try request.choice("preview", ["false", "true"])
+        let named = try hubs.named(request.hub())
+        let balanced = named.filter(\.isLoadBalanced)
+        guard balanced.count < 2 else {
+            let names = balanced.map(\.id.rawValue).joined(separator: ", ")
+            throw AdminFault(
+                .conflict, "severalHubs", "several hubs use the load balancer: set ?hub= to one of \(names)")
+        }
+        // Any other hub says why it cannot be rebalanced.
+        guard let hub = balanced.first ?? named.first else {
+            throw AdminFault(.notFound, "unknownHub", "the node has no hub")
+        }
+        let result = try await hub.rebalance(dryRun: isPreview)
+        return RebalanceAnswer(
+            hub: hub.id.rawValue, moves: result.moves.map { .init($0) },
+            failures: result.failures.map { .init($0.move, error: "\($0.error)") })
+    }
+
     private struct Move: AdminBody {
         var to: String
         static let keys = ["to"]
@@ -117,4 +139,23 @@ struct ProcessRoutes: Sendable {
         try await hub.move(ChildID(entry.id), to: target)
         return .json(hubs.changed(ChildID(entry.id), in: hub))
     }
+}
+
+/// The response of `POST /v1/rebalance`.
+package struct RebalanceAnswer: Codable, Sendable {
+    package struct Move: Codable, Sendable {
+        package var id: String
+        package var from: String
+        package var to: String
+        package var error: String?
+
+        fileprivate init(_ move: RebalanceMove, error: String? = nil) {
+            (id, from, to) = (move.id.rawValue, move.from.rawValue, move.to.rawValue)
+            self.error = error
+        }
+    }
+
+    package var hub: String
+    package var moves: [Move]
+    package var failures: [Move]
 }

@@ -9,7 +9,7 @@ public struct Child: Hashable, Sendable {
     /// The name of the process type, which must be registered on the node that runs the child.
     public let kind: ProcessKind
     package var arguments: [UInt8]
-    /// User-defined values, at most 4 KiB when encoded, or 3.5 KiB if the child has a parent or a requirement.
+    /// User-defined values, at most 4 KiB when encoded, or 3.5 KiB if the child has a parent, a requirement or a cost.
     public var metadata: [String: MetadataValue]
     /// Up to 16 tags of at most 64 bytes each.
     public var tags: Set<String>
@@ -35,6 +35,12 @@ public struct Child: Hashable, Sendable {
     public var requires: [String: String] {
         get { reserved.requires }
         set { reserved.requires = newValue }
+    }
+    /// How many ordinary children this one counts as for the load balancer, from 1 to a million. See
+    /// <doc:Strategies#Balancing-the-load>.
+    public var cost: Int {
+        get { reserved.cost }
+        set { reserved.cost = newValue }
     }
     package var link: ParentLink? {
         get { reserved.link }

@@ -7,10 +7,14 @@
 package struct ReservedFields: Hashable, Sendable {
     package var link: ParentLink?
     package var requires: [String: String] = [:]
+    package var cost = 1
 
     package init() {}
 
-    package var isEmpty: Bool { link == nil && requires.isEmpty }
+    package var isEmpty: Bool { link == nil && requires.isEmpty && cost == 1 }
+
+    /// One of the fields that are set, in words that follow "it has".
+    package var words: String { link != nil ? "a parent" : requires.isEmpty ? "a cost" : "a requirement" }
 }
 
 extension [String: MetadataValue] {
@@ -18,11 +22,13 @@ extension [String: MetadataValue] {
     package static var reservedPrefix: String { "$hub." }
     private static var parentKey: String { "$hub.parent" }
     private static var requiresKey: String { "$hub.requires" }
+    private static var costKey: String { "$hub.cost" }
 
     package func adding(_ fields: ReservedFields) -> Self {
         var all = self
         if let link = fields.link { all[Self.parentKey] = link.value }
         if !fields.requires.isEmpty { all[Self.requiresKey] = .map(fields.requires.mapValues(MetadataValue.string)) }
+        if fields.cost != 1 { all[Self.costKey] = .integer(Int64(fields.cost)) }
         return all
     }
 
@@ -30,6 +36,7 @@ extension [String: MetadataValue] {
         var fields = ReservedFields()
         fields.link = remove(Self.parentKey, as: ParentLink.init)
         fields.requires = remove(Self.requiresKey, as: Self.labels) ?? [:]
+        fields.cost = remove(Self.costKey, as: Self.cost) ?? 1
         return fields
     }
 
@@ -38,6 +45,11 @@ extension [String: MetadataValue] {
         guard let field = self[key].flatMap(read) else { return nil }
         self[key] = nil
         return field
+    }
+
+    private static func cost(_ value: MetadataValue) -> Int? {
+        guard case .integer(let cost) = value, (1...Int64(Limits.childCost)).contains(cost) else { return nil }
+        return Int(cost)
     }
 
     private static func labels(_ value: MetadataValue) -> [String: String]? {

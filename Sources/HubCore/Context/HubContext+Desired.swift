@@ -27,7 +27,7 @@ extension HubContext {
             return "it requires \(fields.requires.asLabels), which \(host) lacks: choose a node with those labels"
         }
         guard change.metadata?.packedBytes ?? 0 > Limits.metadataBytesBesideReserved else { return nil }
-        let what = fields.link == nil ? "a requirement" : "a parent"
+        let what = fields.words
         return "it has \(what), so its metadata may have at most \(Limits.metadataBytesBesideReserved) bytes"
     }
 

@@ -90,7 +90,7 @@ extension HubContext {
     /// Whether a user chose the child's node, rather than the strategy.
     func isPlacedByHand(_ slot: Slot) -> Bool { registry.isPlaced(slot) && !candidates.places }
 
-    /// The nodes to record for a child after a change; `nil` if a temporary pin must yield to an existing placement.
+    /// The nodes to record for a child after a change; `nil` if a temporary pin or a rebalancing must yield to an existing placement.
     /// Under a ``GuidedDistribution`` with replicas, the other recorded nodes are kept for the replicas.
     func nodes(_ recorded: [NodeName], after change: ChangeItem) -> [NodeName]? {
         if change.isTemporary {
@@ -98,6 +98,8 @@ extension HubContext {
             return isPinned || candidates.places ? nil : change.host.map { [$0, .anywhere] } ?? []
         }
         guard let host = change.host else { return recorded }
+        if change.isRebalancing { return recorded.first.map(Array.balancerPin) == recorded ? nil : [host] }
+        if candidates.balances { return .balancerPin(host) }
         guard settings.hasReplicas, settings.distribution is GuidedDistribution else { return [host] }
         return Array(([host] + recorded.filter { $0 != host }).prefix(Limits.peers))
     }

@@ -2,7 +2,9 @@
 
 /// The settings of one hub's machine, derived from its configuration. The defaults are those of ``Limits``.
 package struct HubSettings: Sendable {
-    package var distribution: any DistributionStrategy = RendezvousHashing()
+    package var distribution: any DistributionStrategy = RendezvousHashing() {
+        didSet { registry.countsCosts = distribution.loadMeasurement != nil }
+    }
     /// The kinds this node can run; `nil` if that is only discovered when a child starts.
     package var kinds: Set<ProcessKind>?
     package var restarts = RestartSettings()

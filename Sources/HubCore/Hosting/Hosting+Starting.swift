@@ -108,7 +108,7 @@ extension Hosting {
         guard var child = hub.registry.child(of: slot), let hosted = children[index] else { return drop(index, &hub) }
         // The recorded nodes hold the child's replicas. They are saved with its state, so that the strategy can use
         // them at the next wake.
-        if hub.candidates.places { child.nodes = hub.registry.placedOn(slot) }
+        if hub.candidates.places { child.nodes = hub.registry.placedOn(slot).withoutRepeat }
         let stop = hosted.arriving == nil ? hub.stops[child.id] : nil
         // Saving a stop runs none of the child's code, so a stand-in serves for a kind that this node does not know.
         if stop != nil, hub.settings.kinds?.contains(child.kind) == false {

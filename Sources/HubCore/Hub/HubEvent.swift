@@ -37,6 +37,8 @@ package enum HubEvent: Equatable, Sendable {
     case stopAsked(OperationID, [ChildID], StopOptions)
     /// Move the child to a node. The placement is recorded until that node leaves.
     case moveAsked(OperationID, ChildID, to: NodeName, deadline: Duration)
+    /// One move of a rebalancing. See ``ChangeItem/isRebalancing``.
+    case rebalanceAsked(OperationID, ChildID, to: NodeName, deadline: Duration)
     /// Pin the child to a node during a deploy, or with `nil` remove that pin. See ``ChangeItem/isTemporary``.
     case temporaryPinAsked(OperationID, ChildID, to: NodeName?, deadline: Duration)
     /// Replace metadata and tags of a child: `nil` leaves them as they are.

@@ -287,6 +287,10 @@ extension HubMachine {
         }
         // A requester whose version does not consult the strategy leaves placement to the owner.
         var nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
+        // The requester may not have known that its choice lacks the kind. The cost must count where the child runs.
+        if hub.candidates.balances, nodes.contains(where: { hub.candidates.lacks(item.child.kind, $0) }) {
+            nodes = [hub.node]
+        }
         if item.child.link != nil { nodes = [] }  // Its root places it.
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         let recorded = hub.registry.setDesired(

@@ -44,6 +44,7 @@ extension HubMachine {
         }
         let hasJoined = view.members.contains { !hub.memberIncarnations.contains($0.incarnation) }
         if hub.candidates.rebalances, hasJoined { placer.rebalances = true }
+        if hub.candidates.balances, hub.candidates.movesOnJoin, hasJoined { placer.mustEvenOut = true }
         hub.memberIncarnations = Set(view.members.map(\.incarnation))
         seeDeclarations()
         hub.otherMembers = view.members.count - (view.contains(hub.node) ? 1 : 0)

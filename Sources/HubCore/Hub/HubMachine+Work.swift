@@ -40,6 +40,7 @@ extension HubMachine {
                 hosting.recoverMore(&hub)
                 isIdle = false
             }
+            if hub.candidates.balances { requests.uncountEndedStarts(&hub) }
             if hub.candidates.isAsked, placer.askStrategy(isSweeping: sweep.stepsLeft > 0, &hub) { isIdle = false }
             if hub.registry.hasWork {
                 hub.registry.work(&hub.budget, at: hub.now, into: &hub.step.actions)

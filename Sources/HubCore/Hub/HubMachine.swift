@@ -156,6 +156,10 @@ package struct HubMachine: Machine, Equatable {
         case .changeAsked(let id, let child, let metadata, let tags, let deadline):
             ask(id, ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags), by: deadline)
         case .moveAsked(let id, let child, let node, let end): ask(id, ChangeItem(moving: child, to: node), by: end)
+        case .rebalanceAsked(let id, let child, let node, let deadline):
+            var item = ChangeItem(moving: child, to: node)
+            item.isRebalancing = true
+            requests.ask(id, .change(item), deadline: deadline, &hub)
         case .temporaryPinAsked(let id, let child, let node, let deadline):
             ask(id, ChangeItem(moving: child, to: node, isTemporary: true), by: deadline)
         case .restartAsked(let id, let child, let isFresh, let deadline):

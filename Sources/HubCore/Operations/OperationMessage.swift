@@ -118,6 +118,8 @@ package struct ChangeItem: Hashable, Sendable {
     /// The move pins the child only for a deploy, and gives way to any other placement. Without a host, the change
     /// removes such a pin.
     package var isTemporary = false
+    /// The move is the load balancer's. It does not pin the child, and is refused for one that is pinned.
+    package var isRebalancing = false
     package var isRestart = false
     /// The restart discards the child's unsaved state.
     package var isFresh = false

@@ -10,6 +10,8 @@ package struct Candidates: Sendable {
     /// Whether the strategy's `owners` is called once and its result recorded, as with ``DecidedBy/leader``.
     package let isRecorded: Bool
     package let loadMeasurement: LoadMeasurement?
+    /// Whether the strategy is the ``LoadBalancer``.
+    package let balances: Bool
     /// Incremented with each view, because the candidates may have changed.
     package private(set) var changes: UInt64 = 0
     /// The members that have asked to be left out of placement; see ``SelfFencing``. Takes effect with the next view.
@@ -82,6 +84,7 @@ package struct Candidates: Sendable {
         movesOnJoin = strategy.movesOnJoin
         isRecorded = strategy.decidedBy == .leader
         loadMeasurement = strategy.loadMeasurement
+        balances = strategy is LoadBalancer
         base = Choice(PlacementView(version: 0, node: node, members: []))
     }
 
@@ -180,6 +183,14 @@ package struct Candidates: Sendable {
         return (able, kind.flatMap(view.working(for:)).map(Choice.init) ?? able)
     }
 
+    /// The members that may get a new child.
+    mutating func takers(of kind: ProcessKind, requires: [String: String]) -> [PlacementView.Candidate] {
+        let narrow = narrowChoice(for: kind)
+        return choices(for: kind, among: narrow, requires).working.view.members.filter { $0.weight > 0 }
+    }
+
+    var haveAllKinds: Bool { narrowed.isEmpty }
+
     func hasMember(meeting requirement: [String: String]) -> Bool {
         base.view.members.contains { $0.takes(requirement) }
     }
@@ -225,7 +236,7 @@ extension Candidates {
     ) -> [NodeName] {
         let narrow = narrowChoice(for: kind)
         let (able, choice) = choices(for: kind, among: narrow, requires)
-        let named = method == .hashed ? [] : nodes.filter(able.contains)
+        let named = method == .hashed ? [] : nodes.withoutRepeat.filter(able.contains)
         if method == .guided, !nodes.isEmpty, !nodes.contains(.anywhere) { return named }
         return named + choice.ranking(ofHash: hash, copies: count).filter { !named.contains($0) }
     }
@@ -237,8 +248,9 @@ extension Candidates {
     /// Whether the strategy is asked about each start.
     package var places: Bool { method != .hashed }
 
-    /// Whether recorded placements are recomputed when a node joins. Only load-based strategies can opt in.
-    package var rebalances: Bool { method == .asked && movesOnJoin && loadMeasurement != nil }
+    /// Whether recorded placements are recomputed when a node joins. Only load-based strategies can opt in. The load
+    /// balancer makes a plan instead.
+    package var rebalances: Bool { method == .asked && movesOnJoin && loadMeasurement != nil && !balances }
 
     /// Whether a custom strategy must be called to find owners.
     package var isAsked: Bool { method == .asked }
@@ -287,4 +299,12 @@ extension Candidates: Hashable {
             && left.narrowed.mapValues(\.lacking) == right.narrowed.mapValues(\.lacking)
     }
     package func hash(into hasher: inout Hasher) { hasher.combine(base.view.version) }
+}
+
+extension [NodeName] {
+    /// The recorded nodes of a child that a user has pinned under the load balancer, whose own choices are one node. The
+    /// node is named twice, a form that 1.6 preserves and treats as that node.
+    package static func balancerPin(_ node: NodeName) -> Self { [node, node] }
+
+    var withoutRepeat: Self { count == 2 && self[0] == self[1] ? [self[0]] : self }
 }

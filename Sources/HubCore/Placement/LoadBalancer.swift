@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Starts more children on the nodes with more spare capacity, measured by CPU use, memory use, queued calls and the
-/// number of children.
+/// Starts each child on the least loaded node: the one whose children have the lowest ``Child/cost`` for its weight and
+/// its spare capacity. That is measured by CPU use, memory use, queued calls and the number of children.
 ///
-/// By default, each child is placed once and stays until its node is lost. A node that has not reported its load yet is
-/// assumed to have the average load.
+/// By default, each child is placed once and stays until its node is lost, or the hub is rebalanced. A node that
+/// has not reported its load yet is assumed to have the average load.
 public struct LoadBalancer: DistributionStrategy, Hashable {
     /// How often nodes measure their load, and how they average it.
     public var measurement: LoadMeasurement
-    /// Whether children are placed again when a node joins; `false` by default.
+    /// Whether the hub is rebalanced when a node joins; `false` by default.
     public var movesOnJoin: Bool
 
     /// Creates the strategy; by default, it averages 30 measurements that are 10 seconds apart.
@@ -25,32 +25,30 @@ public struct LoadBalancer: DistributionStrategy, Hashable {
         RendezvousHashing().owners(of: children, copies: copies, in: view)
     }
 
-    /// Places children by hashing, weighted by spare capacity: a half-loaded node gets half as many as an idle one.
+    /// Places each child on the member that is least loaded once the earlier children are counted. Further copies go by
+    /// hashing.
     public func place(
         _ children: [Child], _ options: StartOptions?, copies: Int, in view: PlacementView
     ) -> [[NodeName]]? {
-        let known = view.members.compactMap(\.load)
-        let usual = known.isEmpty ? 0 : known.reduce(0, +) / Double(known.count)
-        var view = view
-        for index in view.members.indices {
-            let room = max(Self.leastRoom, 1 - (view.members[index].load ?? usual))
-            view.members[index].weight *= room
+        var balance = Balance(view.members)
+        return zip(children, owners(of: children.map(\.id), copies: copies, in: view)).map { child, hashed in
+            guard let node = balance.leastLoaded(for: child.cost, hash: SlotTable.hash(child.id.rawValue)) else {
+                return []
+            }
+            balance.add(child.cost, to: node)
+            return [node] + hashed.filter { $0 != node }.prefix(max(0, copies - 1))
         }
-        return owners(of: children.map(\.id), copies: copies, in: view)
     }
-
-    /// Keeps weights positive, so that children are placed even if all nodes are full.
-    private static var leastRoom: Double { 0.01 }
 }
 
 extension DistributionStrategy where Self == LoadBalancer {
-    /// Starts more children on the nodes with more spare capacity.
+    /// Starts each child on the least loaded node.
     ///
     /// - Parameters:
     ///   - history: the number of measurements to average per node.
     ///   - decay: the weight of each measurement relative to the next newer one, from 0 to 1.
     ///   - interval: the time between measurements.
-    ///   - movesOnJoin: whether children are placed again when a node joins.
+    ///   - movesOnJoin: whether the hub is rebalanced when a node joins.
     public static func loadBalancer(
         history: Int = 30, decay: Double = 0.9, interval: Duration = .seconds(10), movesOnJoin: Bool = false
     ) -> Self {

@@ -53,6 +53,7 @@ struct DesiredExtra: Equatable, Sendable {
     var revision = 0
     var idle: Duration?
     var requires: [String: String] = [:]
+    var cost = 1
     /// At most one element.
     var history: [History] = []
 

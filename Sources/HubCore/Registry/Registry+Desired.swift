@@ -342,8 +342,13 @@ extension Registry {
         desiredEntries[slot.index].restart = child.restart
         let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
-            placedOn: placedOn, revision: child.revision, idle: child.idle, requires: child.requires, history: history)
+            placedOn: placedOn, revision: child.revision, idle: child.idle, requires: child.requires, cost: child.cost,
+            history: history)
         if !placedOn.isEmpty { counts.placed += 1 }
+        if settings.countsCosts {
+            let place = child.parent.map(NodeCosts.Place.parent) ?? placedOn.first.map(NodeCosts.Place.node)
+            costs.set(child.id, cost: child.cost, at: place)
+        }
         setLink(child.link, of: slot)
         if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
     }
@@ -355,6 +360,7 @@ extension Registry {
         work.count()
         if !families.isEmpty, let stop = stop(of: slot) { families.remember(stop, of: id(of: slot)) }
         toggleInDigests(slot, bucketCount: -1)
+        if settings.countsCosts, row.state == .running { costs.remove(id(of: slot)) }
         if row.state == .running { counts.running -= 1 } else { counts.stopped -= 1 }
         if row.extra != .none {
             let extra = extras.remove(row.extra)

@@ -185,6 +185,7 @@ extension Registry {
             child.revision = extras[row.extra].revision
             child.idle = extras[row.extra].idle
             child.requires = extras[row.extra].requires
+            child.cost = extras[row.extra].cost
         }
         child.link = families.link(of: slot)
         return child
@@ -193,7 +194,7 @@ extension Registry {
     /// The child's full specification, including the nodes of its recorded placement.
     package func recordedChild(of slot: Slot) -> Child? {
         var child = child(of: slot)
-        child?.nodes = placedOn(slot)
+        child?.nodes = placedOn(slot).withoutRepeat
         return child
     }
 

@@ -24,6 +24,8 @@ package struct Registry: Sendable {
     var kinds = KindNames()
     var tags = TagIndex()
     var families = Families()
+    /// Empty unless the hub's distribution uses load.
+    var costs = NodeCosts()
     /// The children with a grace period in each slice that was lost, until the view shows what became of its node.
     var lastHosted: [Incarnation: [ProcessKind: [ChildID]]] = [:]
 

@@ -30,6 +30,8 @@ package struct RegistrySettings: Equatable, Sendable {
     package var storedKinds: Set<ProcessKind> = []
     /// The kinds whose children wait for a lost host, and for how long.
     package var lostNodeGrace: [ProcessKind: Duration] = [:]
+    /// Whether the registry keeps ``NodeCosts``.
+    package var countsCosts = false
 
     package init() {}
 }

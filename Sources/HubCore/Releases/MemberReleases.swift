@@ -35,6 +35,8 @@ package struct ReleaseManifest: Equatable, Codable, Sendable {
         name == other.name && kinds.allSatisfy { other.kinds[$0] == nil || other.kinds[$0] == $1 }
     }
 
+    fileprivate func has(_ kind: ProcessKind) -> Bool { kinds[kind.rawValue] != nil }
+
     fileprivate func has(_ method: MethodName, of kind: ProcessKind) -> Bool {
         kinds[kind.rawValue]?.methods.contains(method.rawValue) == true
     }
@@ -68,6 +70,11 @@ package struct MemberReleases: Sendable {
     package init(_ own: ReleaseManifest, on node: NodeName) {
         self.own = own
         self.node = node
+    }
+
+    /// Whether a member has told its release, and that does not have the kind.
+    package func lacks(_ node: NodeName, _ kind: ProcessKind) -> Bool {
+        members.first { $0.name == node }.flatMap { manifests[$0.incarnation] }?.has(kind) == false
     }
 
     package var isComplete: Bool { manifests.count == members.count }

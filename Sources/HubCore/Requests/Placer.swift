@@ -16,6 +16,8 @@ struct Placer: Equatable, Sendable {
     var askedIn: UInt64 = 0
     /// A node joined, so recorded placements count as lost for one *sweep*, a pass over all children.
     var rebalances = false
+    /// A node joined, and the load balancer has yet to move this node's share to it.
+    var mustEvenOut = false
     var areOwnersAsked = false
     /// The last value of `candidates.changes` that a start observed, and when.
     var seen: UInt64 = 0
@@ -35,6 +37,10 @@ extension Placer {
         if hub.namedOwners.waiting.count > 0, !areOwnersAsked { didAsk = askOwners(&hub) }
         if lost.count > 0, !isAsked, hub.doubt(about: .takingOver) == nil {
             placeLost(&hub)
+            didAsk = true
+        }
+        if mustEvenOut, !isSweeping, lost.count == 0, hub.doubt(about: .takingOver) == nil {
+            evenOut(&hub)
             didAsk = true
         }
         return didAsk
@@ -83,7 +89,11 @@ extension Placer {
     /// Whether this node must place the child. If the child's nodes are lost, the node that its id hashes to does that.
     /// When rebalancing after a join, its host does.
     mutating func isToPlace(_ slot: Slot, _ hosted: borrowing HostedChildren, _ hub: inout HubContext) -> Bool {
-        if hub.isUnplaced(slot) { return hub.candidates.owner(ofHash: hub.registry.hash(of: slot)) == hub.node }
+        if hub.isUnplaced(slot) {
+            // One node places all for the load balancer, or each would fill the same gap. 1.6 only places its own share.
+            let isOne = hub.candidates.balances && !hub.hasMemberWithoutParents
+            return hub.candidates.owner(ofHash: isOne ? 0 : hub.registry.hash(of: slot)) == hub.node
+        }
         return rebalances && hub.registry.isPlaced(slot) && hosted.index(of: slot) != nil
     }
 
@@ -105,13 +115,19 @@ extension Placer {
                 isLost.remove(reference)
                 continue
             }
+            if hub.candidates.balances {
+                isLost.remove(reference)
+                let node = hub.leastLoaded(for: child)
+                record(node.map { [$0] } ?? [], for: slot, &hub)
+                continue
+            }
             children.append(child)
             places.append(PlacedChild(slot: reference, stamp: hub.registry.stamp(of: slot)))
         }
         if children.isEmpty { return }
         isAsked = true
         askedIn = hub.candidates.changes
-        hub.step.place(PlacementQuestion(reason: .lost(places), children: children, view: hub.candidates.view))
+        hub.step.place(PlacementQuestion(reason: .lost(places), children: children, view: hub.placementView))
     }
 
     /// Records the new placements. A child without nodes falls back to the strategy's `owners`.
@@ -135,15 +151,27 @@ extension Placer {
     mutating func recordPlaces(_ row: [NodeName], for placed: PlacedChild, _ hub: inout HubContext) {
         hub.budget -= 1
         guard hub.acts, let slot = hub.registry.slot(of: placed.slot), hub.registry.stamp(of: slot) == placed.stamp,
-            hub.isUnplaced(slot) || (hub.candidates.rebalances && !row.isEmpty),
-            row != hub.registry.placedOn(slot), let child = hub.registry.child(of: slot)
+            hub.isUnplaced(slot) || (hub.candidates.rebalances && !row.isEmpty)
         else { return }
+        record(row, for: slot, &hub)
+    }
+
+    private func record(_ row: [NodeName], for slot: Slot, _ hub: inout HubContext) {
+        guard row != hub.registry.placedOn(slot), let child = hub.registry.child(of: slot) else { return }
         _ = hub.registry.setDesired(
             .running(child, placedOn: row), since: hub.registry.since(of: slot), for: child.id,
             operationID: hub.registry.operationID(of: slot), at: hub.now, into: &hub.step.actions)
     }
 
     // MARK: - Load
+
+    /// Records this node's part of a rebalancing. The other members make the same plan, and record theirs.
+    private mutating func evenOut(_ hub: inout HubContext) {
+        mustEvenOut = false
+        for move in hub.rebalancing().moves where move.from == hub.node {
+            if let slot = hub.registry.slot(of: move.id) { record([move.to], for: slot, &hub) }
+        }
+    }
 
     mutating func measured(_ load: NodeLoad, children: Int, _ hub: inout HubContext) {
         guard let measurement = hub.candidates.loadMeasurement else { return }

@@ -130,6 +130,7 @@ extension Requests {
                 failed.append(ItemAnswer(place: place, result: .decided(.failed(.refused(why)), stamp: .zero)))
                 continue
             }
+            if hub.candidates.balances { balance(index, of: &operation, &hub) }
             if operation.waitsForParent(index) { continue }
             let nodes = operation.nodes(at: index)
             guard var owner = ownerToAsk(operation.work, index, on: nodes, isRecorded: operation.isRecorded, &hub)

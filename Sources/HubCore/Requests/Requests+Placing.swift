@@ -12,10 +12,39 @@ extension Requests {
             case .start(let children, let options) = asked.read(number, { $0.work })
         else { return false }
         asked[number]?.phase = .placing
+        // The load balancer places each child as its chunk is sent. Without any taker, its answer fails the start.
+        if hub.candidates.balances, hub.candidates.hasMember(meeting: [:]) {
+            placedStart(number, .nodes(Array(repeating: [], count: children.count)), &hub)
+            return true
+        }
         hub.step.place(
             PlacementQuestion(
-                reason: .start(OperationID(number)), children: children, options: options, view: hub.candidates.view))
+                reason: .start(OperationID(number)), children: children, options: options, view: hub.placementView))
         return true
+    }
+
+    /// Lets the load balancer choose a node for a child of a start, unless it has one that is still there. The child's
+    /// cost counts on that node at once.
+    mutating func balance(_ index: Int, of operation: inout AskedOperation, _ hub: inout HubContext) {
+        guard case .start(let children, _) = operation.work, case let nodes = operation.nodes(at: index),
+            nodes.isEmpty || hub.candidates.areAway(nodes), operation.placements.indices.contains(index)
+        else { return }
+        let child = children[index]
+        let node = child.id.isSystem || child.link != nil ? nil : hub.leastLoaded(for: child)
+        operation.placements[index] = [node ?? .anywhere]
+        let place = child.parent.map(NodeCosts.Place.parent) ?? node.map(NodeCosts.Place.node)
+        guard let place, case let found = hub.registry.find(child.id), !hub.isRunning(found) else { return }
+        hub.registry.costs.set(child.id, cost: child.cost, at: place)
+        counted.append(CountedStart(child: child.id, operation: operation.key.sequence))
+    }
+
+    /// Stops counting the children whose starts have ended without an entry.
+    mutating func uncountEndedStarts(_ hub: inout HubContext) {
+        while let first = counted.first, !asked.keys.contains(first.operation) {
+            _ = counted.popFirst()
+            let found = hub.registry.find(first.child)
+            if !hub.isRunning(found) { hub.registry.costs.remove(first.child) }
+        }
     }
 
     /// Asks the strategy again for children whose chosen nodes have left. `places` are their indices in the operation.
@@ -28,7 +57,7 @@ extension Requests {
         hub.step.place(
             PlacementQuestion(
                 reason: .startElsewhere(OperationID(operation.key.sequence), places),
-                children: places.map { children[$0] }, options: options, view: hub.candidates.view))
+                children: places.map { children[$0] }, options: options, view: hub.placementView))
     }
 
     mutating func placedStart(_ number: UInt64, _ answer: PlacementAnswer, _ hub: inout HubContext) {

@@ -16,6 +16,13 @@ struct Requests: Equatable, Sendable {
     var unseen = ChunkedQueue<UnseenItem>()
     /// The answers that this node's registry does not show yet, by child. They are rechecked when the child changes.
     var awaited: [ChildID: [UnseenItem]] = [:]
+    /// The children that the load balancer has counted before the registry had them, oldest first.
+    var counted = ChunkedQueue<CountedStart>()
+}
+
+struct CountedStart: Equatable, Sendable {
+    var child: ChildID
+    var operation: UInt64
 }
 
 /// An owner's answer that this node's registry does not show yet.

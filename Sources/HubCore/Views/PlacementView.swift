@@ -30,6 +30,8 @@ public struct PlacementView: Hashable, Sendable {
         public var labels: [String: String]
         /// The load that the node reported, from 0 to 1, or `nil` if it reported none.
         public var load: Double?
+        /// The sum of its children's costs, if the strategy uses load.
+        package var cost = 0
 
         /// Creates a candidate, for example to test a strategy.
         public init(

@@ -635,6 +635,10 @@ package enum Limits {
     /// The number of queued calls, or of children, that gives a node a load of 0.5.
     package static let busyCalls = 1_000
     package static let busyChildren = 10_000
+    /// The highest cost of a child. The sum for any number of children is then exact as a `Double`.
+    package static let childCost = 1_000_000
+    /// How many moves of a rebalancing are under way at once.
+    package static let rebalanceMoves = 64
     package static let loadHistory = 1_000
     package static let shortestLoadInterval: Duration = .milliseconds(100)
     /// How long views may differ between nodes after a membership change.

@@ -201,6 +201,14 @@ extension HostedHub {
         post(.moveAsked(OperationID(number), id, to: target, deadline: deadline))
     }
 
+    /// Asks for the moves of a rebalancing. One that is refused moves nothing, which a scenario's expectations show.
+    func rebalance(deadline: Duration) {
+        for move in (try? inspect { $0.rebalancing() }.get().moves) ?? [] {
+            let number = ask(.move(move.to), [move.id], Time(deadline))
+            post(.rebalanceAsked(OperationID(number), move.id, to: move.to, deadline: deadline))
+        }
+    }
+
     /// Revives a child that has given up, as its operator would.
     func restart(_ id: ChildID) {
         guard !world.isClosing, !isLeaving, failedHosts[id]?.stage == .gaveUp else { return }

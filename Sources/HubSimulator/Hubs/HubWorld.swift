@@ -344,6 +344,7 @@ final class HubWorld {
                 return Child(id: id, kind: kind, arguments: SimulatedInstance.arguments(ofUpdate: value))
             }
             hub.start(children, StartOptions(deadline: deadline, existing: .update))
+        case .rebalance: hub.rebalance(deadline: deadline)
         case .retag:
             for id in ids { hub.change(id, metadata: [:], tags: ["retagged"], deadline: deadline) }
         }

@@ -184,6 +184,8 @@ package struct Expectation: Hashable, Sendable {
         case waits([String])
         /// These children are neither running nor desired.
         case gone([String])
+        /// Exactly this many children run on the node.
+        case hostsExactly(Int, Int)
         /// Whether any child runs on the node.
         case hosts(Int, Bool)
     }
@@ -208,6 +210,8 @@ package struct Request: Hashable, Sendable {
         case retag
         /// Gives running children these arguments. The initializer refuses 0.
         case update(with: UInt8)
+        /// Concerns all children, whichever it names.
+        case rebalance
     }
 
     package init(_ time: Time, on seat: Int, _ children: [String], _ asks: Asks, deadline: Time = .seconds(10)) {
@@ -224,6 +228,7 @@ package struct Request: Hashable, Sendable {
             switch asks {
             case .launch(let kind): ("launch", " as \(kind)" + (requiresLabel ? " requiring label" : ""))
             case .end: ("end", "")
+            case .rebalance: ("rebalance", "")
             case .retag: ("retag", "")
             case .update(let value): ("update", " with \(value)")
             }

@@ -57,6 +57,7 @@ struct ScenarioReader {
     private var addressesAreShown: Bool?
     private var distance: Time?
     private var hasGossip = false
+    private var isBalanced = false
     private var labelled: [Int] = []
     private var grace: Time = 0
     private var settings: [String] = []
@@ -86,6 +87,7 @@ struct ScenarioReader {
         if let hubs { conditions.hubs = hubs }
         if !requests.isEmpty { conditions.hubs = max(1, conditions.hubs) }
         if isAuthoritySlow { conditions.isAuthoritySlow = true }
+        if isBalanced { conditions.setup.distribution = LoadBalancer() }
         conditions.labelled = labelled
         conditions.lostNodeGrace = .nanoseconds(grace)
         guard let tombstoneLifetime else { return }
@@ -116,6 +118,7 @@ struct ScenarioReader {
         case ("callers", 2): callers = Int(try number(words[1], in: 0...16))
         case ("authority", 2) where words[1] == "slow": isAuthoritySlow = true
         case ("addresses", 2) where words[1] == "shown": addressesAreShown = true
+        case ("distribution", 2) where words[1] == "balanced": isBalanced = true
         case ("labelled", 2): labelled = try seats(words[1])
         case ("grace", 2): grace = try span(words[1])
         case ("regions", 2): distance = try span(words[1])
@@ -265,6 +268,8 @@ extension ScenarioReader {
             return .updated(try children(names), with: UInt8(try number(words[3], in: 0...255)))
         case (let node?, 3) where words[1] == "hosts" && ["something", "nothing"].contains(words[2]):
             return .hosts(try seat(node), words[2] == "something")
+        case (let node?, 3) where words[1] == "hosts":
+            return .hostsExactly(try seat(node), Int(try number(words[2], in: 0...1_000_000)))
         case ("nobody", 2) where words[1] == "died": return .nobodyDied
         case ("exited", 2): return .exited(try seat(words[1]))
         case ("view", 3): return .view(try seat(words[1]), try seats(words[2]))
@@ -284,6 +289,7 @@ extension ScenarioReader {
         case "launch": .launch(as: Behaviour.ok.rawValue)
         case "end": .end
         case "retag": .retag
+        case "rebalance": .rebalance
         case "update": .update(with: 1)
         default: nil
         }

@@ -29,6 +29,8 @@ extension HubEvent: Described {
         case .emptyAsked(let deadline): (.emptyAsked, "asked to become empty\(hashed: deadline)")
         case .moveAsked(let id, let child, let node, let deadline):
             (.moveAsked, "asked \(id.number): move \(child) to \(node)\(hashed: deadline)")
+        case .rebalanceAsked(let id, let child, let node, let deadline):
+            (.moveAsked, "asked \(id.number): rebalance \(child) to \(node)\(hashed: deadline)")
         case .temporaryPinAsked(let id, let child, let node, let deadline):
             (.moveAsked, "asked \(id.number): pin \(child) to \(node ?? .anywhere) for a deploy\(hashed: deadline)")
         case .clusterSizeReset: (.clusterSizeReset, "nobody is missing")

@@ -30,6 +30,9 @@ struct HubExpectation {
                 if let fault = faultOfGone(ChildID(child)) { return fault }
             }
             return nil
+        case .hostsExactly(let seat, let expected):
+            let count = hubs.first { $0.seat == seat }?.open.count ?? 0
+            return count == expected ? nil : "it hosts \(count)"
         case .hosts(let seat, let isExpected):
             guard let hub = hubs.first(where: { $0.seat == seat }) else { return isExpected ? "it runs no hub" : nil }
             return hub.open.isEmpty == isExpected ? "it hosts \(hub.open.count)" : nil

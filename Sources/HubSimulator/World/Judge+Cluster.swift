@@ -133,7 +133,7 @@ extension Judge {
             let status = observations[seat].status
             return status.word == word.rawValue ? nil : "it is \(status.word)"
         case .exited(let seat): return observations[seat].hasLeft ? nil : "it did not"
-        case .runs, .updated, .waits, .gone, .hosts: return HubExpectation(world).fault(in: condition)
+        case .runs, .updated, .waits, .gone, .hosts, .hostsExactly: return HubExpectation(world).fault(in: condition)
         case .nobodyDied: return falseDeaths == 0 ? nil : "\(falseDeaths) times somebody did"
         }
     }

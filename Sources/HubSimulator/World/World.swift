@@ -233,7 +233,7 @@ extension Expectation.Condition {
         case .sees(let one, let other, _): max(one, other)
         case .stands(let seat, _), .exited(let seat): seat
         case .runs(_, let seat): seat ?? 0
-        case .hosts(let seat, _): seat
+        case .hosts(let seat, _), .hostsExactly(let seat, _): seat
         case .nobodyDied, .gone, .waits, .updated: 0
         }
     }

@@ -303,7 +303,7 @@ extension ChangeItem {
     func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.name(child)
         writer.stamp(known)
-        let flags: UInt8 = (isRestart ? 4 : 0) | (isTemporary ? 8 : 0) | (isFresh ? 16 : 0)
+        let flags: UInt8 = (isRestart ? 4 : 0) | (isTemporary ? 8 : 0) | (isFresh ? 16 : 0) | (isRebalancing ? 32 : 0)
         writer.u8((metadata == nil ? 0 : 1) | (tags == nil ? 0 : 2) | flags)
         if let metadata { try writer.metadata(metadata.adding(reserved)) }
         if let tags { try writer.tags(tags) }
@@ -320,5 +320,6 @@ extension ChangeItem {
         isRestart = parts & 4 != 0
         isTemporary = parts & 8 != 0
         isFresh = parts & 16 != 0
+        isRebalancing = parts & 32 != 0
     }
 }

@@ -25,11 +25,11 @@ extension Hub {
     @discardableResult
     public func start<P: HubProcess>(
         _ type: P.Type, id: ChildID, _ arguments: P.Arguments, parent: ChildID? = nil,
-        requires: [String: String] = [:], metadata: [String: MetadataValue] = [:],
+        requires: [String: String] = [:], cost: Int = 1, metadata: [String: MetadataValue] = [:],
         tags: Set<String> = [], restart: RestartPolicy = .permanent, options: StartOptions = StartOptions()
     ) async throws(HubError) -> P {
         let child = Child(
-            type, id: id, arguments, parent: parent, requires: requires, metadata: metadata, tags: tags,
+            type, id: id, arguments, parent: parent, requires: requires, cost: cost, metadata: metadata, tags: tags,
             restart: restart)
         let tracker = runtime.start([child], options)
         _ = try await outcome(of: tracker).started(resolver).get()
@@ -39,12 +39,12 @@ extension Hub {
     /// Starts one child that needs no arguments and waits until it runs. See the form with arguments.
     @discardableResult
     public func start<P: HubProcess>(
-        _ type: P.Type, id: ChildID, parent: ChildID? = nil, requires: [String: String] = [:],
+        _ type: P.Type, id: ChildID, parent: ChildID? = nil, requires: [String: String] = [:], cost: Int = 1,
         metadata: [String: MetadataValue] = [:], tags: Set<String> = [],
         restart: RestartPolicy = .permanent, options: StartOptions = StartOptions()
     ) async throws(HubError) -> P where P.Arguments == NoArguments {
         try await start(
-            type, id: id, NoArguments(), parent: parent, requires: requires, metadata: metadata, tags: tags,
+            type, id: id, NoArguments(), parent: parent, requires: requires, cost: cost, metadata: metadata, tags: tags,
             restart: restart, options: options)
     }
 
@@ -85,8 +85,8 @@ extension Hub {
 
     /// Moves a child to another member and waits until it runs there. A ``Handover`` process keeps its state.
     ///
-    /// The move is transparent to callers. The child is pinned to that member, overriding the hub's distribution, until
-    /// the member leaves.
+    /// The move is transparent to callers. The child is pinned to that member, overriding the hub's distribution and
+    /// ``rebalance(dryRun:deadline:)``, until the member leaves.
     ///
     /// - Parameters:
     ///   - id: the child to move.

@@ -18,7 +18,8 @@ extension Child {
     ///   - parent: the process with which the child is stopped, and on whose node it runs. See <doc:Trees>.
     ///   - nodes: the preferred nodes, for distributions that use them, such as a guided one.
     ///   - requires: the labels that its node must have. See <doc:Strategies#Requiring-labels>.
-    ///   - metadata: values returned by lookups; at most 4 KiB encoded, or 3.5 KiB with a parent or a requirement.
+    ///   - cost: how many ordinary children it counts as for the load balancer, from 1 to a million.
+    ///   - metadata: values returned by lookups; at most 4 KiB encoded, or 3.5 KiB with a parent, requirement or cost.
     ///   - tags: labels to find the child by; at most 16 of at most 64 bytes each.
     ///   - restart: when an instance that ended is started again.
     ///   - shutdown: the time an instance has to finish its turns and `run()`. `terminate` gets the same time again.
@@ -26,7 +27,7 @@ extension Child {
     ///     highest revision on any member replaces the running one, which restarts the instance.
     public init<P: HubProcess>(
         _ type: P.Type, id: ChildID, _ arguments: P.Arguments, parent: ChildID? = nil, on nodes: [NodeName] = [],
-        requires: [String: String] = [:], metadata: [String: MetadataValue] = [:],
+        requires: [String: String] = [:], cost: Int = 1, metadata: [String: MetadataValue] = [:],
         tags: Set<String> = [], restart: RestartPolicy = .permanent, shutdown: Duration = Self.defaultShutdown,
         revision: Int = 0
     ) {
@@ -35,6 +36,7 @@ extension Child {
         self.parent = parent
         self.nodes = nodes
         self.requires = requires
+        self.cost = cost
         self.revision = revision
         do {
             // An update compares the bytes, so sets and dictionaries are sorted.
@@ -47,11 +49,13 @@ extension Child {
     /// A child of a process type that needs no arguments.
     public init<P: HubProcess>(
         _ type: P.Type, id: ChildID, parent: ChildID? = nil, on nodes: [NodeName] = [],
-        requires: [String: String] = [:], metadata: [String: MetadataValue] = [:], tags: Set<String> = [],
+        requires: [String: String] = [:], cost: Int = 1, metadata: [String: MetadataValue] = [:],
+        tags: Set<String> = [],
         restart: RestartPolicy = .permanent, shutdown: Duration = Self.defaultShutdown, revision: Int = 0
     ) where P.Arguments == NoArguments {
         self.init(
-            type, id: id, NoArguments(), parent: parent, on: nodes, requires: requires, metadata: metadata, tags: tags,
+            type, id: id, NoArguments(), parent: parent, on: nodes, requires: requires, cost: cost, metadata: metadata,
+            tags: tags,
             restart: restart, shutdown: shutdown, revision: revision)
     }
 }

@@ -70,7 +70,7 @@ final class HubDistribution: Sendable {
     /// Starts measuring load, if the strategy uses it.
     func begin() {
         guard let interval = strategy.loadMeasurement?.interval else { return }
-        measure(every: max(interval, Limits.shortestLoadInterval))
+        measure(every: max(interval, Limits.shortestLoadInterval), isFirst: true)
     }
 
     func end() {
@@ -78,14 +78,15 @@ final class HubDistribution: Sendable {
         if let timer = timer.withLock({ $0.take() }) { calls.deadlines.cancel(timer) }
     }
 
-    private func measure(every interval: Duration) {
+    private func measure(every interval: Duration, isFirst: Bool = false) {
         let next = Clock.elapsed().advanced(by: interval)
         timer.withLock { timer in
             guard !isOver.load(ordering: .relaxed) else { return }
             timer = calls.deadlines.add(.action { [weak self] in self?.measure(every: interval) }, at: next)
         }
         BlockingWork.start { [self] in
-            let processors = used.withLock { $0.fraction() }
+            // So far the processors have only started this node. That would make each new node look full.
+            let processors = used.withLock { $0.fraction() } * (isFirst ? 0 : 1)
             let memory = Double(MachineMemory.used) / Double(max(1, calls.availableMemory))
             handler.post(
                 .loadMeasured(

@@ -49,10 +49,14 @@ enum ChildRules {
     }
 
     private static func checkReservedFields(of child: Child) throws(HubError) {
+        guard (1...Limits.childCost).contains(child.cost) else {
+            let why = "\(child.id): the cost must be from 1 to \(Limits.childCost), not \(child.cost)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
         try checkParent(of: child)
         if !child.requires.isEmpty { try checkRequirement(of: child) }
         guard case let bytes = child.metadata.packedBytes, bytes > Limits.metadataBytesBesideReserved else { return }
-        let what = "it has \(child.parent == nil ? "a requirement" : "a parent"), and metadata of \(bytes) bytes"
+        let what = "it has \(child.reserved.words), and metadata of \(bytes) bytes"
         throw tooLarge(child.id, what, Limits.metadataBytesBesideReserved)
     }
 

@@ -151,6 +151,12 @@ extension HubRuntime {
         }
     }
 
+    func perform(_ move: RebalanceMove, deadline: Duration) -> OperationTracker {
+        operations.submit(OperationTracker([move.id]), within: deadline) { number, time in
+            .rebalanceAsked(number, move.id, to: move.to, deadline: time)
+        }
+    }
+
     func pinTemporarily(_ id: ChildID, to node: NodeName?) -> OperationTracker {
         operations.submit(OperationTracker([id]), within: calls.callDeadline) { number, time in
             .temporaryPinAsked(number, id, to: node, deadline: time)

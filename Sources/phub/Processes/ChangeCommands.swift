@@ -171,6 +171,32 @@ struct MoveCommand: AsyncParsableCommand {
     }
 }
 
+struct RebalanceCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rebalance", abstract: "Evens out the nodes of a hub that uses the load balancer, with few moves.",
+        discussion: "Pinned processes stay. If a move fails, it names the process and exits with 1.")
+
+    @Flag(help: "Only shows the moves.") var dryRun = false
+    @Option(help: "The hub, if several use the load balancer.") var hub: String?
+    @OptionGroup var admin: AdminOptions
+
+    func run() async throws {
+        let query = ["hub": hub, "preview": dryRun ? "true" : nil]
+        let data = try await admin.client().ask(.POST, ["v1", "rebalance"], query: query, within: .seconds(3_600))
+        let answer = try AdminClient.decode(RebalanceAnswer.self, from: data)
+        if admin.json { Screen.print(data) } else { show(answer) }
+        if !answer.failures.isEmpty { throw skipped("\(answer.failures.count) left out") }
+    }
+
+    private func show(_ answer: RebalanceAnswer) {
+        for move in answer.moves + answer.failures {
+            let line = "\(move.id): from \(move.from) to \(move.to)"
+            if let error = move.error { StandardError.print("\(line): \(error)".escaped) } else { print(line.escaped) }
+        }
+        print(dryRun ? "nothing was changed; \(answer.moves.count) would be moved" : "\(answer.moves.count) moved")
+    }
+}
+
 struct CallCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "call", abstract: "Calls a method of a process and prints what it returns, as JSON.",

@@ -22,6 +22,16 @@ enum ManualDistributionGuide {
         // Doc: end
     }
 
+    static func balance(_ hub: Hub) async throws {
+        // Doc: Strategies.md
+        try await hub.start(Shop.self, id: "flagship", cost: 20)
+        // Doc: end
+        // Doc: Strategies.md
+        let result = try await hub.rebalance()
+        for (move, error) in result.failures { print("\(move.id) is not on \(move.to): \(error)") }
+        // Doc: end
+    }
+
     static func hub(on node: Node) throws -> Hub {
         // Doc: Strategies.md
         let hub = try Hub("shops", on: node) {
