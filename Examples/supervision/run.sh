@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Takes supervised children through a failure, a join, a partition and a crash. The program checks each step itself.
+# Takes supervised children through a failure, a broadcast, a join, new arguments, a partition and a crash. Then it moves
+# and stops a parent that watches its children. The program checks each step itself.
 set -euo pipefail
 cd "$(dirname "$0")"
 swift build "$@"

@@ -11,7 +11,7 @@ struct ReplicateVital: RedundancyStrategy {
 @Sendable func configure(_ hub: inout HubConfiguration, on node: NodeName) {
     hub.processes = [Worker.self, Ledger.self]
 
-    // The five strategies. The first three are the defaults.
+    // The five strategies. With these kinds, the first three are the defaults.
     hub.distribution = .consistentHashing
     hub.migration = .hotSwap()
     hub.synchronization = .pubSub()

@@ -53,3 +53,22 @@ distributed actor Ledger: Replicated {
     func prepareHandoverState() -> Int { balance }
     func alterHandoverState(_ received: Int) { balance = received }
 }
+
+/// The parent of its workers, which run on its node and are stopped with it. It also watches them, as a monitor does.
+distributed actor Team: Handover {
+    private var stopped: [ChildID] = []
+
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    distributed func hire(_ ids: [ChildID]) async throws {
+        let children = ids.map { Child(Worker.self, id: $0, .init(queue: "mail"), parent: context.id.child) }
+        let workers = try await context.hub.start(children).result.processes(as: Worker.self)
+        try await watch(workers) { try await $0.ended($1) }
+    }
+
+    distributed func ended(_ end: ProcessEnd) { if end.reason == .stopped { stopped.append(end.id) } }
+    distributed func leavers() -> [ChildID] { stopped }
+
+    func prepareHandoverState() -> [ChildID] { stopped }
+    func alterHandoverState(_ received: [ChildID]) { stopped = received }
+}

@@ -33,27 +33,28 @@ struct Tour {
         try await worker.work()
         try await worker.disconnect()
         // The reference names the process and not its instance, so it also reaches the restarted worker.
-        for _ in 0..<300 {
-            if (try? await worker.isOnline()) == true { break }
-            try await Task.sleep(for: .milliseconds(100))
-        }
-        try expect(await worker.isOnline(), "the hub has restarted it")
+        try await expectSoon("the hub has restarted it") { try await worker.isOnline() }
         try expect(await worker.done() == 1, "it still knows of its job")
     }
 
     func joinANode() async throws {
-        print("Give each worker a job, and add a node")
-        let ids = hub.knownChildren(tagged: "worker").map(\.id)
-        let workers = try ids.map { try hub.process($0, as: Worker.self) }
-        for worker in workers { try await worker.work() }
+        print("Give each worker a job with a broadcast, and add a node")
+        let ids = try await hub.broadcast(tagged: "worker", as: Worker.self) { try await $0.work() }.get().keys
 
         let node = try await cluster.addNode()
         let moved = try ids.filter { try cluster.host(of: $0) == node }
         try expect(!moved.isEmpty, "node \(node) has taken over \(moved.count) workers with a hot swap")
 
-        var jobs = 0
-        for worker in workers { jobs += try await worker.done() }
-        try expect(jobs == 13, "the workers still know of all 13 jobs")
+        let jobs = try await hub.broadcast(tagged: "worker", as: Worker.self) { try await $0.done() }.get()
+        try expect(jobs.values.reduce(0, +) == 13, "the workers still know of all 13 jobs")
+    }
+
+    func changeArguments() async throws {
+        print("Give worker-1 new arguments")
+        let worker = try await hub.start(
+            Worker.self, id: "worker-1", .init(queue: "video"), options: .init(existing: .update))
+        try expect(await worker.report().hasPrefix("video"), "it does video now")
+        try expect(await worker.done() == 2, "it still knows of its two jobs")
     }
 
     func loseTheQuorum() async throws {
@@ -86,6 +87,32 @@ struct Tour {
         let balance = try await hub.process("ledger", as: Ledger.self).book(0)
         try expect(balance == 110, "the ledger goes on with 110 on node \(cluster.host(of: "ledger"))")
         try expect(hub.knownChildren(tagged: "worker").count == 12, "all twelve workers run on the other nodes")
+    }
+
+    func runATeam() async throws {
+        print("Start a team with three workers as its children, and move it")
+        let team = try await hub.start(Team.self, id: "team")
+        let ids: [ChildID] = ["ada", "bob", "eve"]
+        try await team.hire(ids)
+        let target: NodeName = try cluster.host(of: "team") == "a" ? "b" : "a"
+        try await hub.move("team", to: target)
+        try await expectSoon("its workers have followed it to node \(target)") {
+            try ids.allSatisfy { try cluster.host(of: $0) == target }
+        }
+
+        print("Stop bob, and then the team")
+        try await hub.stop("bob")
+        try await expectSoon("the team's watch has reported bob") { try await team.leavers() == ["bob"] }
+        try await hub.stop("team")
+        try expect(hub.knownChildren().isEmpty, "ada and eve have stopped with their parent")
+    }
+
+    private func expectSoon(_ statement: String, _ holds: () async throws -> Bool) async throws {
+        for _ in 0..<300 {
+            if (try? await holds()) == true { break }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+        try expect(await holds(), statement)
     }
 
     private func expect(_ holds: Bool, _ statement: String) throws {
