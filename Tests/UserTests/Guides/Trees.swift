@@ -11,8 +11,10 @@ enum TreesGuide {
     /// Devices that send one reading on each connection, and then keep it open.
     final class Devices: Sendable {
         let open = Mutex<[ChildID]>([])
+        let broken = Mutex<ChildID?>(nil)
 
         func connect(to station: ChildID) async throws -> AsyncThrowingStream<Int, any Error> {
+            if broken.withLock({ $0 }) == station { throw Station.Disconnected() }
             let (readings, device) = AsyncThrowingStream.makeStream(of: Int.self)
             open.withLock { $0.append(station) }
             device.onTermination = { _ in
@@ -64,6 +66,25 @@ enum TreesGuide {
     }
     // Doc: end
 
+    // Doc: Trees.md
+    /// Closes as a whole once one of its stations has given up.
+    distributed actor Depot: HubProcess {
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        func run() async throws {
+            let (hub, depot) = (context.hub, context.id.child)
+            let children = ["north", "south"].map { Child(Station.self, id: "\(depot)/\($0)", parent: depot) }
+            _ = try await hub.start(children, options: .init(existing: .keep)).result.get()
+            let stations = try children.map { try hub.process($0.id, as: Station.self) }
+            try await watch(stations) { try await $0.ended($1) }
+        }
+
+        distributed func ended(_ end: ProcessEnd) {
+            if end.reason == .gaveUp { context.stop() }
+        }
+    }
+    // Doc: end
+
     static func start(in hub: Hub) async throws {
         // Doc: Trees.md
         try await hub.start(Site.self, id: "berlin", .init(stations: ["north", "south"]))
@@ -96,6 +117,22 @@ struct TreesGuideTests {
             #expect(try cluster.host(of: "berlin/north") == cluster.host(of: "berlin"))
             #expect(try await TreesGuide.moveAndStop(in: cluster.hub).sorted() == ["berlin/north", "berlin/south"])
             #expect(devices.open.withLock { $0.isEmpty })
+        }
+    }
+
+    @Test("a depot closes with its other station once one has given up")
+    func depot() async throws {
+        let devices = TreesGuide.Devices()
+        try await withTestCluster(nodes: 2) {
+            $0.processes = [TreesGuide.Depot.self, TreesGuide.Station.self]
+            $0.dependencies[TreesGuide.Devices.self] = devices
+            $0.restarts.giveUpAfter = 2
+        } body: { cluster in
+            _ = try await cluster.hub.start(TreesGuide.Depot.self, id: "depot")
+            try await eventually { devices.open.withLock { $0.count } == 2 }
+            devices.broken.withLock { $0 = "depot/north" }
+            try? await cluster.hub.restart("depot/north")
+            try await eventually { cluster.hub.knownChild("depot") == nil && devices.open.withLock { $0.isEmpty } }
         }
     }
 }

@@ -7,86 +7,90 @@ import ProcessHub
 import TestSupport
 import Testing
 
-private distributed actor Pump: Replicated {
-    struct Dry: Error {}
-    static func configure(restarts: inout RestartSettings) { restarts.giveUpAfter = 2 }
-    private var isDry = false
+extension WatchTests {
+    distributed actor Pump: Replicated {
+        struct Dry: Error {}
+        static func configure(restarts: inout RestartSettings) { restarts.giveUpAfter = 2 }
+        private var isDry = false
 
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        init(_ size: Int, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-    func run() async throws { if isDry { throw Dry() } }
-    distributed func runDry(_ isDry: Bool = true) { self.isDry = isDry }
-    distributed func quit() { context.stop() }
-    func prepareHandoverState() -> Bool { isDry }
-    func alterHandoverState(_ received: Bool) { isDry = received }
-}
-
-private distributed actor Warden: Replicated {
-    struct Upset: Error {}
-    private var heard: [String] = []
-
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-
-    distributed func mind(_ pumps: [Pump]) async throws { try await watch(pumps) { try await $0.ended($1) } }
-    distributed func mind(ledger: Ledger) async throws { try await watch(ledger) { try await $0.ended($1) } }
-    distributed func peek(at pump: Pump) async throws {
-        try await watch(pump) { try await $0.note($1.reason.rawValue) }
-    }
-    distributed func forget(_ pump: Pump) { unwatch(pump) }
-    distributed func note(_ text: String) { heard.append(text) }
-    distributed func ends() -> [String] { heard.sorted() }
-
-    distributed func ended(_ end: ProcessEnd) throws {
-        heard.append("\(end.id) \(end.reason)")
-        if end.id == "upsetting" { throw Upset() }
+        func run() async throws { if isDry { throw Dry() } }
+        distributed func runDry(_ isDry: Bool = true) { self.isDry = isDry }
+        distributed func quit() { context.stop() }
+        func prepareHandoverState() -> Bool { isDry }
+        func alterHandoverState(_ received: Bool) { isDry = received }
     }
 
-    func prepareHandoverState() -> [String] { heard }
-    func alterHandoverState(_ received: [String]) { heard = received }
-}
+    distributed actor Warden: Replicated {
+        struct Upset: Error {}
+        private var heard: [String] = []
 
-/// A release of ``Warden`` without its method `ended`.
-private distributed actor DeafWarden: Handover {
-    static var kind: ProcessKind { "Warden" }
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-    func prepareHandoverState() -> [String] { [] }
-    func alterHandoverState(_ received: [String]) {}
-}
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-/// Saves nothing.
-private distributed actor Onlooker: HubProcess {
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-    distributed func mind(_ pump: Pump) async throws { try await watch(pump) { try await $0.ended($1) } }
-    distributed func ended(_ end: ProcessEnd) throws { try context.dependency(Logbook.self).add("\(end.id)") }
-}
+        distributed func mind(_ pumps: [Pump]) async throws { try await watch(pumps) { try await $0.ended($1) } }
+        distributed func mind(registrar: Registrar) async throws {
+            try await watch(registrar) { try await $0.ended($1) }
+        }
+        distributed func peek(at pump: Pump) async throws {
+            try await watch(pump) { try await $0.note($1.reason.rawValue) }
+        }
+        distributed func forget(_ pump: Pump) { unwatch(pump) }
+        distributed func note(_ text: String) { heard.append(text) }
+        distributed func ends() -> [String] { heard.sorted() }
 
-private distributed actor Ledger: Entity {
-    struct Refused: Error {}
-    struct State: Codable { var ends: [ChildID] = [] }
-    var state = State()
+        distributed func ended(_ end: ProcessEnd) throws {
+            heard.append("\(end.id) \(end.reason)")
+            if end.id == "upsetting" { throw Upset() }
+        }
 
-    distributed func mind(_ pump: Pump, fails: Bool = false) async throws {
-        try await watch(pump) { try await $0.ended($1) }
-        if fails { throw Refused() }
+        func prepareHandoverState() -> [String] { heard }
+        func alterHandoverState(_ received: [String]) { heard = received }
     }
 
-    distributed func ended(_ end: ProcessEnd) throws {
-        state.ends.append(end.id)
-        if end.id == "upsetting" { throw Refused() }
+    /// A release of ``Warden`` without its method `ended`.
+    distributed actor DeafWarden: Handover {
+        static var kind: ProcessKind { Warden.kind }
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        func prepareHandoverState() -> [String] { [] }
+        func alterHandoverState(_ received: [String]) {}
     }
 
-    distributed func ends() -> [ChildID] { state.ends }
+    /// Saves nothing.
+    distributed actor Onlooker: HubProcess {
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        distributed func mind(_ pump: Pump) async throws { try await watch(pump) { try await $0.ended($1) } }
+        distributed func ended(_ end: ProcessEnd) throws { try context.dependency(Logbook.self).add("\(end.id)") }
+    }
+
+    distributed actor Registrar: Entity {
+        struct Refused: Error {}
+        struct State: Codable { var ends: [ChildID] = [] }
+        var state = State()
+
+        distributed func mind(_ pump: Pump, fails: Bool = false) async throws {
+            try await watch(pump) { try await $0.ended($1) }
+            if fails { throw Refused() }
+        }
+
+        distributed func ended(_ end: ProcessEnd) throws {
+            state.ends.append(end.id)
+            if end.id == "upsetting" { throw Refused() }
+        }
+
+        distributed func ends() -> [ChildID] { state.ends }
+    }
 }
 
 extension TestCluster {
-    fileprivate func pumps(_ ids: ChildID...) async throws -> [Pump] {
-        var pumps: [Pump] = []
-        for id in ids { pumps.append(try await hub.start(Pump.self, id: id)) }
+    fileprivate func pumps(_ ids: ChildID...) async throws -> [WatchTests.Pump] {
+        var pumps: [WatchTests.Pump] = []
+        for id in ids { pumps.append(try await hub.start(WatchTests.Pump.self, id: id, 1)) }
         return pumps
     }
 
-    fileprivate func warden(of pumps: [Pump]) async throws -> Warden {
-        let warden = try await hub.start(Warden.self, id: "warden")
+    fileprivate func warden(of pumps: [WatchTests.Pump]) async throws -> WatchTests.Warden {
+        let warden = try await hub.start(WatchTests.Warden.self, id: "warden")
         try await warden.mind(pumps)
         return warden
     }
@@ -99,7 +103,7 @@ extension TestCluster {
 
 @Suite("Watches", .live)
 struct WatchTests {
-    private static let kinds: [any HubProcess.Type] = [Pump.self, Warden.self, Onlooker.self, Ledger.self]
+    private static let kinds: [any HubProcess.Type] = [Pump.self, Warden.self, Onlooker.self, Registrar.self]
 
     private func run(log: Logbook = Logbook(), _ body: (TestCluster) async throws -> Void) async throws {
         try await Keeping.sharedStore.run(Self.kinds, log: log, body: body)
@@ -111,6 +115,7 @@ struct WatchTests {
             let warden = try await cluster.warden(of: cluster.pumps("a", "b"))
             try await cluster.move("a")
             try await cluster.hub.restart("a")
+            _ = try await cluster.hub.start(Pump.self, id: "a", 2, options: .init(existing: .update))
             try await cluster.move("warden")
             try await cluster.failOver("a")
             try await cluster.stop("b")
@@ -163,19 +168,18 @@ struct WatchTests {
         try await run { cluster in
             let pumps = try await cluster.pumps("p")
             let warden = try await cluster.warden(of: [])
-            let sleeper = try cluster.hub.process("s", as: Pump.self, orStart: .init(), idle: .seconds(10))
+            let sleeper = try cluster.hub.process("s", as: Pump.self, orStart: 1, idle: .seconds(10))
             try await sleeper.runDry(false)
+            func expect(_ code: HubError.Code, _ call: () async throws -> Void) async {
+                let error = await #expect(throws: RemoteError.self) { try await call() }
+                #expect(error.map { "\($0)".contains("\(code): ") } == true)
+            }
             for _ in ["awake", "asleep"] {
-                let error = await #expect(throws: HubError.self) { try await warden.mind(pumps + [sleeper]) }
-                #expect(error?.code == .unsupportedKind)
+                await expect(.unsupportedKind) { try await warden.mind(pumps + [sleeper]) }
                 try await cluster.advance(by: .seconds(60))
             }
-            let ledger = cluster.hub[Ledger.self, "l"]
-            #expect(
-                await #expect(throws: HubError.self) { try await warden.mind(ledger: ledger) }?.code == .unsupportedKind
-            )
-            let error = await #expect(throws: HubError.self) { try await warden.peek(at: pumps[0]) }
-            #expect(error?.code == .invalidConfiguration)
+            await expect(.unsupportedKind) { try await warden.mind(registrar: cluster.hub[Registrar.self, "l"]) }
+            await expect(.invalidConfiguration) { try await warden.peek(at: pumps[0]) }
             #expect(try await cluster.hub.pending(of: "warden").watches == [])
         }
     }
@@ -187,22 +191,22 @@ struct WatchTests {
             $0.allowsTransactions = true
         } body: { cluster in
             let pumps = try await cluster.pumps("a", "b", "c")
-            let ledger = cluster.hub[Ledger.self, "l"]
-            await #expect(throws: (any Error).self) { try await ledger.mind(pumps[0], fails: true) }
+            let registrar = cluster.hub[Registrar.self, "l"]
+            await #expect(throws: (any Error).self) { try await registrar.mind(pumps[0], fails: true) }
             await #expect(throws: (any Error).self) {
                 try await cluster.hub.transaction {
-                    try await ledger.mind(pumps[1])
-                    try await cluster.hub[Ledger.self, "m"].mind(pumps[1], fails: true)
+                    try await registrar.mind(pumps[1])
+                    try await cluster.hub[Registrar.self, "m"].mind(pumps[1], fails: true)
                 }
             }
-            try await cluster.hub.transaction { try await ledger.mind(pumps[2]) }
-            let pending = try await cluster.hub.pending(of: ledger.id.child)
+            try await cluster.hub.transaction { try await registrar.mind(pumps[2]) }
+            let pending = try await cluster.hub.pending(of: registrar.id.child)
             #expect(pending.watches.map(\.id) == ["c"] && pending.timers == [])
             try await cluster.advance(by: .seconds(3_600))
             try await cluster.restartAll(crashing: true)
             try await cluster.stop("a", "b", "c")
-            #expect(try await cluster.hub.pending(of: ledger.id.child).watches == [])
-            #expect(try await ledger.ends() == ["c"])
+            #expect(try await cluster.hub.pending(of: registrar.id.child).watches == [])
+            #expect(try await registrar.ends() == ["c"])
         }
     }
 
@@ -211,14 +215,14 @@ struct WatchTests {
         try await run { cluster in
             let pumps = try await cluster.pumps("upsetting", "calm")
             let warden = try await cluster.warden(of: pumps)
-            let ledger = cluster.hub[Ledger.self, "l"]
-            for pump in pumps { try await ledger.mind(pump) }
+            let registrar = cluster.hub[Registrar.self, "l"]
+            for pump in pumps { try await registrar.mind(pump) }
             try await cluster.stop("upsetting", "calm")
             #expect(try await cluster.hub.deadLetters().map(\.failed.sender.child) == ["warden"])
             try await cluster.advance(by: .seconds(1_000))
             #expect(try await cluster.hub.deadLetters().map(\.failed.send.failures).sorted() == [1, 10])
             #expect(try await warden.ends() == ["calm stopped", "upsetting stopped"])
-            #expect(try await ledger.ends() == ["calm"])
+            #expect(try await registrar.ends() == ["calm"])
         }
     }
 
@@ -267,14 +271,14 @@ struct WatchTests {
         let hub = try Hub("test", on: node) { ($0.processes, $0.store) = ([Pump.self, Warden.self], store) }
         try await node.run {
             try await withCallDeadline(.seconds(120)) {
-                try await hub.start(Warden.self, id: "warden").mind([hub.start(Pump.self, id: "p")])
+                try await hub.start(Warden.self, id: "warden").mind([hub.start(Pump.self, id: "p", 1)])
             }
         }
-        func check(_ warden: any HubProcess.Type) async throws {
+        func checkRelease(of warden: any HubProcess.Type) async throws {
             try await Hub.checkRelease("test") { ($0.processes, $0.store) = ([Pump.self, warden], store) }
         }
-        try await check(Warden.self)
-        let refusal = await #expect(throws: ReleaseRefused.self) { try await check(DeafWarden.self) }
+        try await checkRelease(of: Warden.self)
+        let refusal = await #expect(throws: ReleaseRefused.self) { try await checkRelease(of: DeafWarden.self) }
         #expect(refusal?.report.kinds.flatMap(\.findings).map(\.subject) == [.timer])
     }
 }
