@@ -31,7 +31,9 @@ extension Gateway {
     ///
     /// - Parameter rights: returns a text with everything in a user, apart from the id, that your `allow` closures and
     ///   lists depend on, such as the sorted roles. It must be alike on all nodes. `nil` means a new stream.
-    public func compareRights(by rights: @escaping @Sendable (User) -> String?) { rightsText.withLock { $0 = rights } }
+    public func compareRights(by rights: @escaping @Sendable (User) -> String?) {
+        comparison.withLock { $0.text = rights }
+    }
 
     func change(_ request: Request, from caller: Caller) async throws -> Response {
         let json = try await body(of: request)
@@ -92,7 +94,12 @@ extension Gateway {
     }
 
     /// As bytes, because `==` on strings ignores the spelling.
-    private func rights(of user: User) -> Data? { rightsText.withLock(\.self)?(user).map { Data($0.utf8) } }
+    private func rights(of user: User) -> Data? { comparison.withLock { $0.text }?(user).map { Data($0.utf8) } }
+
+    /// Holds the closure, because a bare one in a `Mutex` grows with each use until it overflows the stack.
+    struct RightsComparison {
+        var text: (@Sendable (User) -> String?)?
+    }
 
     /// The pseudo process id under which a stream's changes are signalled. No real process has this id.
     private static func channel(ofStream handle: String, _ caller: Caller) -> ChildID {

@@ -76,7 +76,7 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
     let attendance = Attendance()
     let quotas: Mutex<Quotas<OpenStream>>
     /// See ``compareRights(by:)``.
-    let rightsText = Mutex<(@Sendable (User) -> String?)?>(nil)
+    let comparison = Mutex(RightsComparison())
     private let exposure = Mutex(Exposure())
     private let groups = Mutex<[GroupLimit<User>]>([])
     private let logRate = Throttle(rate: GatewayLimits.logLinesPerSecond, burst: GatewayLimits.logLinesPerSecond)

@@ -120,10 +120,12 @@ struct UserTraffic: Sendable {
 
 /// A held part of a quota, released once: by `leave()`, or on deinit, as when a response is dropped unwritten.
 final class Permit: Sendable {
-    private let giveBack: Mutex<(@Sendable () -> Void)?>
+    private struct Held { let giveBack: @Sendable () -> Void }
 
-    init(leave: @escaping @Sendable () -> Void) { giveBack = Mutex(leave) }
+    private let held: Mutex<Held?>
+
+    init(leave: @escaping @Sendable () -> Void) { held = Mutex(Held(giveBack: leave)) }
     deinit { leave() }
 
-    func leave() { giveBack.withLock { $0.take() }?() }
+    func leave() { held.withLock { $0.take() }?.giveBack() }
 }

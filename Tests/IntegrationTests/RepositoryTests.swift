@@ -22,6 +22,13 @@ struct RepositoryTests {
         }
     }
 
+    @Test("no mutex holds a bare closure, which would grow with each use until it overflows the stack")
+    func bareClosures() throws {
+        for file in Repository.swiftFiles(in: ["Sources"]) {
+            #expect(!file.text.contains("Mutex<(@") && !file.text.contains("Mutex<@"), "\(file.path)")
+        }
+    }
+
     @Test("the sources contain no to-do markers")
     func noLeftovers() throws {
         let words = ["TO" + "DO", "FIX" + "ME", "XX" + "X:"]
