@@ -157,3 +157,11 @@ enum Regression {
         return campaign.plan(of: seed)
     }
 }
+
+extension Campaign {
+    mutating func run(_ seed: UInt64, meddler: (any Meddler)? = nil) -> RunResult {
+        let result = Simulation.run(plan(of: seed), meddler: meddler)
+        add(result)
+        return result
+    }
+}

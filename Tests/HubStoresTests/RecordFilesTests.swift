@@ -190,3 +190,12 @@ struct RecordFilesTests {
         }
     }
 }
+
+extension RecordFiles {
+    /// Writes several requests with one flush.
+    ///
+    /// - Returns: the rejected keys of each request.
+    func write(_ requests: [[StoredRecord]]) throws -> [Set<StoredRecord.Key>] {
+        try perform(requests.map { Change($0) })
+    }
+}

@@ -101,18 +101,6 @@ extension LinkLoss: CustomStringConvertible {
 }
 
 extension LinkLoss {
-    package var code: HubError.Code {
-        switch self {
-        case .refused(.nameTaken): .nameTaken
-        case .refusedByPeer(let refusal) where refusal.reason == .nameTaken || refusal.reason == .ownName: .nameTaken
-        case .refused, .refusedByPeer, .unsupportedRelease: .refused
-        case .untrusted, .untrustedByPeer, .notLoopback, .otherAccount: .untrusted
-        default: .connectionLost
-        }
-    }
-}
-
-extension LinkLoss {
     /// Whether the peer is merely absent or closed the connection. This happens repeatedly after a node has ended, and
     /// with port checks.
     package var isAbsence: Bool {

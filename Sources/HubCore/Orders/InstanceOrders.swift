@@ -69,22 +69,11 @@ package struct OpenOrder: Equatable, Sendable {
     package var activation: Activation
     /// The instance must first look for a newer state in replicas and the store.
     package var mayBeStale = false
-
-    package init(instance: InstanceID, epoch: Epoch, activation: Activation) {
-        self.instance = instance
-        self.epoch = epoch
-        self.activation = activation
-    }
 }
 
 package struct HandoverOrder: Equatable, Sendable {
     package var instance: InstanceID
     package var state: HandedState
-
-    package init(instance: InstanceID, state: HandedState) {
-        self.instance = instance
-        self.state = state
-    }
 }
 
 /// An order to seal an instance, so that it starts no more calls, and to capture its state for a move.
@@ -92,11 +81,6 @@ package struct SealOrder: Equatable, Sendable {
     package var instance: InstanceID
     /// How long running turns may take to finish.
     package var retention: Duration
-
-    package init(instance: InstanceID, retention: Duration) {
-        self.instance = instance
-        self.retention = retention
-    }
 }
 
 /// Why an instance could not be sealed for a move.

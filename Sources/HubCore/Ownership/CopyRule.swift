@@ -6,13 +6,7 @@ package struct RankedCopy: Equatable, Sendable {
     /// The stamp that orders the instance among those of its child; a later instance has a higher one.
     package var epoch: Epoch
     /// How many turns the instance has finished.
-    package var version: UInt64
-
-    package init(node: NodeName, epoch: Epoch, version: UInt64 = 0) {
-        self.node = node
-        self.epoch = epoch
-        self.version = version
-    }
+    package var version: UInt64 = 0
 }
 
 /// Picks the survivor when a child has two active instances, as after a partition.

@@ -11,7 +11,7 @@ package struct ChildFacts: Equatable, Sendable {
     /// The copies on other members. Not all are conflicts: the other side of a move has one too.
     package var duplicates: [DuplicateActivation]
     /// A node outside the view (joining or gone) has a copy.
-    package var isOnNonMember: Bool
+    package var isOnNonMember = false
     /// This node is in service and not draining, and no other member can be running the child unregistered.
     package var serves: Bool
     /// This node completes accepted moves: it is serving, or leaving with time left to move the child on.
@@ -28,24 +28,6 @@ package struct ChildFacts: Equatable, Sendable {
     package var awaitsCount = false
     /// Whether an authority grants ownership. If so, the higher epoch wins a conflict.
     package var isGranted = false
-
-    package init(
-        node: NodeName, desiredEntry: DesiredFact, owner: NodeName?, own: OwnFact, duplicates: [DuplicateActivation],
-        isOnNonMember: Bool = false,
-        serves: Bool, acceptsMoves: Bool, mayStart: Bool, mayResume: Bool, movesToOwner: Bool
-    ) {
-        self.node = node
-        self.desiredEntry = desiredEntry
-        self.owner = owner
-        self.own = own
-        self.duplicates = duplicates
-        self.isOnNonMember = isOnNonMember
-        self.serves = serves
-        self.acceptsMoves = acceptsMoves
-        self.mayStart = mayStart
-        self.mayResume = mayResume
-        self.movesToOwner = movesToOwner
-    }
 }
 
 package enum DesiredFact: Equatable, Sendable {
@@ -80,11 +62,6 @@ package enum OwnFact: Equatable, Sendable {
 package struct DuplicateActivation: Hashable, Sendable {
     package var node: NodeName
     package var copy: Copy
-
-    package init(node: NodeName, copy: Copy) {
-        self.node = node
-        self.copy = copy
-    }
 }
 
 package enum ReconcileOrder: Equatable, Sendable {

@@ -54,12 +54,6 @@ package struct Campaign: Sendable {
         return command
     }
 
-    package mutating func run(_ seed: UInt64, meddler: (any Meddler)? = nil) -> RunResult {
-        let result = Simulation.run(plan(of: seed), meddler: meddler)
-        add(result)
-        return result
-    }
-
     /// Runs up to `jobs` seeds at once, until all are done or the task is cancelled. The totals stay as they are.
     ///
     /// - Parameter take: receives the results in the order of their seeds.

@@ -203,8 +203,6 @@ extension HubConditions {
 }
 
 extension HubConditions {
-    var hasGossip: Bool { !(setup.synchronization is PubSub) }
-
     mutating func drawGossip(of seed: UInt64) {
         var chance = Chance.gossip.stream(of: seed)
         let fanout = chance.pick([1, 2, 3])

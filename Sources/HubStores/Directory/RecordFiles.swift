@@ -97,13 +97,9 @@ package final class RecordFiles: Sendable {
         contents = Mutex(try Contents(of: folder, problems: problems, tidies: false))
     }
 
-    /// Writes several requests with one flush.
+    /// Performs several requests with one flush.
     ///
     /// - Returns: the rejected keys of each request.
-    package func write(_ requests: [[StoredRecord]]) throws -> [Set<StoredRecord.Key>] {
-        try perform(requests.map { Change($0) })
-    }
-
     package func perform(_ requests: [Change]) throws -> [Set<StoredRecord.Key>] {
         try journal.withLock { open in
             try folder.check()

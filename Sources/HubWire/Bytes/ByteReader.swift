@@ -130,9 +130,4 @@ extension ByteReader {
     package mutating func text(cutTo limit: Int) throws(WireFault) -> String {
         try text().cut(toBytes: limit)
     }
-
-    /// - Throws: ``WireFault`` with ``WireFault/Rule/trailingBytes`` unless everything was read.
-    package func expectEnd() throws(WireFault) {
-        guard isAtEnd else { throw fault(.trailingBytes) }
-    }
 }

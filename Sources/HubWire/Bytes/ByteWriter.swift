@@ -13,8 +13,6 @@ package struct ByteWriter: Sendable {
         bytes.reserveCapacity(max(0, capacity))
     }
 
-    package init(appendingTo bytes: consuming [UInt8]) { self.bytes = bytes }
-
     package var count: Int { bytes.count }
 
     package mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }

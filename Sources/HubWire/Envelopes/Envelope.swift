@@ -28,14 +28,9 @@ extension ByteWriter {
         _ type: FrameType, stream: UInt64 = 0, limit: Int = Limits.frameBytes, _ envelope: some Envelope,
         payload: [UInt8] = []
     ) throws(WireFault) {
-        let start = beginFrame(type, stream: stream)
-        do throws(WireFault) {
-            try envelope.encode(into: &self)
-        } catch {
-            truncate(to: start)
-            throw error
+        try frame(type, stream: stream, limit: limit) { (writer) throws(WireFault) in
+            try envelope.encode(into: &writer)
+            if !payload.isEmpty { writer.raw(payload) }
         }
-        if !payload.isEmpty { raw(payload) }
-        try endFrame(from: start, limit: limit)
     }
 }

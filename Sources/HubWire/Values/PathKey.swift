@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A step of a coding path: a key of a map or an index of an array.
-struct PathKey: CodingKey {
-    let stringValue: String
-    let intValue: Int?
+package struct PathKey: CodingKey {
+    package let stringValue: String
+    package let intValue: Int?
 
-    init(stringValue: String) {
+    package init(stringValue: String) {
         self.stringValue = stringValue
         self.intValue = nil
     }
 
-    init(intValue: Int) {
+    package init(intValue: Int) {
         self.stringValue = "\(intValue)"
         self.intValue = intValue
     }
 
-    static let superclass = PathKey(stringValue: "super")
+    package static let superclass = PathKey(stringValue: "super")
 
     /// Formats a path, as in `lines[3].name`. Keys are truncated and sanitized, because they may come from a peer.
     static func text(_ path: [any CodingKey]) -> String {

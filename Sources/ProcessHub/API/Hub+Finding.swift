@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import HubCore
-internal import Synchronization
 
 // Where queries begin: for programs, and for operators, who know the names of a kind and its fields, and no types.
 

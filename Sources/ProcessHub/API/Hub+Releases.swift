@@ -2,7 +2,6 @@
 
 public import HubCore
 internal import HubStores
-internal import Logging
 
 extension Hub {
     /// Whether all members run this node's release. Use it to delay writing data that an earlier release cannot read.

@@ -9,11 +9,6 @@ struct HookFaults: Sendable {
     let meters: Meters
     private let rate = LogRate()
 
-    init(logger: Logger, meters: Meters) {
-        self.logger = logger
-        self.meters = meters
-    }
-
     func failed(_ hook: Hook, _ error: any Error) {
         meters.count(.failedHook)
         log("a hook failed", hook, ["error": "\(Escaped("\(error)".capped(bytes: Limits.shownBytes)))"])

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 internal import HubCore
-internal import Synchronization
 
 // Runs a process's code so that a trap can be attributed to it, and enforces the penalties that keep such code from
 // running again. See `PenaltyBoard`. Meanwhile a state-only instance holds the process's encoded state.

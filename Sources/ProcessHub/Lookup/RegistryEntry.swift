@@ -28,12 +28,6 @@ public struct RegistryEntry: Hashable, Sendable {
     /// Whether the child is in its host's registry only, and unknown to the other members.
     package internal(set) var isUnregistered = false
 
-    init(id: ChildID, kind: ProcessKind, host: ChildHost?) {
-        self.id = id
-        self.kind = kind
-        self.host = host
-    }
-
     /// All active instances, starting with the one that receives calls.
     ///
     /// The replicas of an active-active child are computed from the membership, so a newly assigned one may not exist

@@ -9,11 +9,6 @@ struct MembershipLog: Sendable {
     let meters: Meters
     private let rate = LogRate()
 
-    init(logger: Logger, meters: Meters) {
-        self.logger = logger
-        self.meters = meters
-    }
-
     /// Counts the event, and logs it unless the rate limit is reached.
     func note(_ note: MembershipNote) {
         meters.membership(note.word)

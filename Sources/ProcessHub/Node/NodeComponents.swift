@@ -71,9 +71,7 @@ final class NodeComponents: Sendable {
 
     /// Waits until `mayJoin` is true, or the task is cancelled.
     func prepareToJoin() async {
-        await withDiscardingTaskGroup { group in
-            for component in all { group.addTask { await component.prepareToJoin() } }
-        }
+        _ = await all.concurrentMap { await $0.prepareToJoin() }
     }
 
     /// Starts all components.
@@ -126,22 +124,16 @@ final class NodeComponents: Sendable {
 
     /// Waits until the records of the ended processes are stored, or `end` has passed.
     func keep(by end: Instant) async {
-        await withDiscardingTaskGroup { group in
-            for component in all { group.addTask { await component.keep(by: end) } }
-        }
+        _ = await all.concurrentMap { await $0.keep(by: end) }
     }
 
     /// Runs the shutdown hooks of all components, while their processes still run.
     func announceShutdown(within time: Duration) async {
-        await withDiscardingTaskGroup { group in
-            for component in all { group.addTask { await component.announceShutdown(within: time) } }
-        }
+        _ = await all.concurrentMap { await $0.announceShutdown(within: time) }
     }
 
     /// Moves or stops the processes of all components, because the node leaves.
     func drain(within time: Duration) async {
-        await withDiscardingTaskGroup { group in
-            for component in all { group.addTask { await component.drain(within: time) } }
-        }
+        _ = await all.concurrentMap { await $0.drain(within: time) }
     }
 }

@@ -3,7 +3,6 @@
 internal import Distributed
 internal import HubCore
 internal import HubWire
-internal import Logging
 internal import Synchronization
 
 // Encodes an entity's state for a snapshot or a transaction, and decodes a stored state that another release may have

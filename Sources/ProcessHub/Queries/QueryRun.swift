@@ -4,7 +4,6 @@ internal import HubCore
 internal import HubStores
 internal import HubWire
 internal import Logging
-internal import Synchronization
 
 /// One execution of a query. `QueryMachine` filters, sorts, pages and counts; this type does the I/O that feeds it.
 ///

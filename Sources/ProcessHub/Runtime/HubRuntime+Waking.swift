@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import Synchronization
 
 // Wakes: on-demand starts of children that are asleep in a store, or are called through an `orStart` reference.
 //

@@ -3,6 +3,7 @@
 internal import Distributed
 internal import Foundation
 internal import HubCore
+internal import HubWire
 
 /// Decodes the values of an import. Unlike `JSONDecoder`, it refuses a number that would change, and it can read a text
 /// as the type of its property, which is all that a cell of CSV needs.
@@ -192,17 +193,6 @@ extension ImportDecoder {
         return child
     }
 
-    private struct Step: CodingKey {
-        var stringValue: String
-        var intValue: Int?
-
-        init(stringValue: String) { self.stringValue = stringValue }
-        init(intValue: Int) {
-            stringValue = "\(intValue)"
-            self.intValue = intValue
-        }
-    }
-
     private struct Properties<Key: CodingKey>: KeyedDecodingContainerProtocol {
         let base: ImportDecoder
         let values: [String: StateJSON]
@@ -235,7 +225,7 @@ extension ImportDecoder {
         func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
             try child(key).unkeyedContainer()
         }
-        func superDecoder() throws -> any Decoder { try child(Step(stringValue: "super")) }
+        func superDecoder() throws -> any Decoder { try child(PathKey.superclass) }
         func superDecoder(forKey key: Key) throws -> any Decoder { try child(key) }
 
         private func note(_ key: some CodingKey) -> StateJSON? {
@@ -292,7 +282,7 @@ extension ImportDecoder {
                 let context = DecodingError.Context(codingPath: codingPath, debugDescription: "the list is too short")
                 throw DecodingError.valueNotFound(Value.self, context)
             }
-            let value = try read(base.child(values[currentIndex], at: Step(intValue: currentIndex), step: "*"))
+            let value = try read(base.child(values[currentIndex], at: PathKey(intValue: currentIndex), step: "*"))
             currentIndex += 1
             return value
         }

@@ -80,12 +80,4 @@ package enum Stdout {
         guard let bytes = try? JSONLine.bytes(news) else { return }
         turn.withLock { _ in try? FileHandle.standardOutput.write(contentsOf: bytes) }
     }
-
-    /// Forces an exit after a grace period, so that a hung program cannot outlive its parent.
-    package static func exitSoon() {
-        Thread.detachNewThread {
-            Thread.sleep(forTimeInterval: 3)
-            exit(1)
-        }
-    }
 }

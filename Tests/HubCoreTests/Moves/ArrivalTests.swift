@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import HubCore
+@testable import HubCore
 import Testing
 
 @Suite("A move that meets the other side of a split")

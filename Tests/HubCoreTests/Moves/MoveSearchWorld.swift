@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import HubCore
+@testable import HubCore
 
 /// One child, the nodes that it may move between, and a caller that counts in it.
 ///

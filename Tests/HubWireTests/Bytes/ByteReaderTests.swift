@@ -138,3 +138,10 @@ import Testing
         #expect("\(WireFault(.overLimit, at: 17))" == "overLimit at byte 17")
     }
 }
+
+extension ByteReader {
+    /// - Throws: ``WireFault`` with ``WireFault/Rule/trailingBytes`` unless everything was read.
+    func expectEnd() throws(WireFault) {
+        guard isAtEnd else { throw fault(.trailingBytes) }
+    }
+}

@@ -65,7 +65,8 @@ import Testing
 
     @Test("truncating keeps the first bytes, and never more than there are", arguments: [(-1, 0), (2, 2), (9, 3)])
     func truncate(to: Int, count: Int) {
-        var writer = ByteWriter(appendingTo: [1, 2, 3])
+        var writer = ByteWriter()
+        for byte: UInt8 in [1, 2, 3] { writer.u8(byte) }
         writer.truncate(to: to)
         #expect(writer.bytes == Array([1, 2, 3].prefix(count)))
     }

@@ -114,3 +114,28 @@ extension StormAnswer.Outcome {
         (error as? HubError)?.outcome == .notExecuted ? .notDone : .unknown
     }
 }
+
+extension Node {
+    /// Runs the node alongside `body`, which starts without waiting for the node to be ready. Signal handling is left
+    /// to the parent process.
+    fileprivate func runForParent(_ body: @escaping @Sendable () async throws -> Void) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await self.run() }
+            group.addTask(operation: body)
+            // Whichever ends first, or fails, ends the other.
+            try await group.next()
+            group.cancelAll()
+            try await group.waitForAll()
+        }
+    }
+}
+
+extension Stdout {
+    /// Forces an exit after a grace period, so that a hung program cannot outlive its parent.
+    fileprivate static func exitSoon() {
+        Thread.detachNewThread {
+            Thread.sleep(forTimeInterval: 3)
+            exit(1)
+        }
+    }
+}
