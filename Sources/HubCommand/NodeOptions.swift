@@ -2,7 +2,6 @@
 
 package import ArgumentParser
 internal import Foundation
-internal import HubAdmin
 internal import Logging
 package import ProcessHub
 

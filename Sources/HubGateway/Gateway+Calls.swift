@@ -2,7 +2,6 @@
 
 internal import Foundation
 internal import HubClient
-internal import HubHTTP
 internal import Hummingbird
 internal import ProcessHub
 internal import Synchronization

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import ProcessHub
-
 // The admin API's response bodies for errors, nodes and processes. The server and `phub` share them, and `openapi.yaml`
 // documents them. An `…Answer` is a whole body, and a `Shown…` type is the JSON form of one thing in it.
 

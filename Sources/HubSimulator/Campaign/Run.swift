@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import HubCore
-
 /// The outcome of one simulation run: its first violation, if any, and its statistics.
 package struct RunResult: Sendable {
     package var plan: Plan

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import HubCore
-
 // Cluster-wide hub checks that run after a period without faults.
 
 extension Judge {

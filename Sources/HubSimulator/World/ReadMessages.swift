@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 
 /// A cache of decoded hub messages. Recipients of a broadcast share one buffer, so only the first decodes it.
 struct ReadMessages {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 
 // Starts, schedules and kills simulated nodes. Here a *process* is a node's operating-system process. In each time
 // slice it reads its input, runs its machines and fires its timers.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 
 // The simulated network: it opens connections (*wires*), delivers their traffic with random latency, and closes them.
 // Frames of calls arrive in order, as over TCP. The state machines' messages may also be lost, duplicated or reordered.

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import HubCore
 internal import HubWire
 internal import NIOCore
 internal import Synchronization

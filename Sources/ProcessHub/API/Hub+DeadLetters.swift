@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
-internal import HubTransport
 
 // Lets operators handle failed sends. A send that is given up becomes a dead letter. Operators can list, retry or
 // discard dead letters, and give up stuck sends. The dead letters are the state of a system process, `DeadLetterBox`,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
-internal import HubTransport
 
 // Lookups that also find unregistered entities. Each node has a registry of the hub's processes. But entities on a
 // shared store may number millions, so normally only the node that hosts an entity lists it, and other nodes must ask

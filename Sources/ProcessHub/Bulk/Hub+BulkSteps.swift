@@ -2,7 +2,6 @@
 
 internal import Foundation
 internal import HubCore
-internal import HubWire
 
 // What the steps of exports, imports and erasures share. See `BulkSteps.swift`.
 //

@@ -2,7 +2,6 @@
 
 internal import Foundation
 package import HubCore
-internal import HubWire
 internal import Synchronization
 
 // Performs the steps of an export on a node. See `BulkSteps.swift`.

@@ -2,7 +2,6 @@
 
 internal import Foundation
 package import HubCore
-internal import HubWire
 
 // Performs the steps of an import on a node. See `BulkSteps.swift`.
 extension Hub {

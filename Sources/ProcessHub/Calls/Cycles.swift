@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubTransport
 internal import HubWire
 
 // Detects deadlocks between call chains: a turn of A calls B, while an unrelated turn of B calls A, and each call waits

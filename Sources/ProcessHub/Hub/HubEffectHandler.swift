@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubTransport
-internal import HubWire
 internal import Logging
 internal import Synchronization
 

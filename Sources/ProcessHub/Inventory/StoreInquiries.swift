@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 
 /// Requests and replies between members, outside the state machines. Listings, queries, backups, restores and deploys
 /// use them to read a member's store or instances, or to have it write. ``StoreInquiry`` lists the topics, and

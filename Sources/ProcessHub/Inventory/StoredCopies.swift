@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 
 /// The stored copies of one process's state, from all stores of a hub, and the one among them that the process would
 /// start from if it were woken now.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 
 /// Lists all processes with a tag, for a broadcast or an operator. It asks every member and reads the stores, and
 /// ``TagCensus`` decides.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 
 // The rows with which members tell each other which children have a tag. See `InquiryPayloads.swift`.
 

@@ -2,7 +2,6 @@
 
 internal import Distributed
 internal import HubCore
-internal import HubWire
 
 /// The arguments of one call as values: what a local call passes on and a remote one encodes.
 @usableFromInline

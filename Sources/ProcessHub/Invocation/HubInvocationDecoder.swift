@@ -2,7 +2,6 @@
 
 public import Distributed
 internal import HubCore
-internal import HubWire
 
 /// Gives a method its arguments: the caller's own values, or values decoded from the wire.
 public struct HubInvocationDecoder: DistributedTargetInvocationDecoder {

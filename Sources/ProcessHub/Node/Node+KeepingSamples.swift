@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubTransport
 internal import Synchronization
 
 // Copies *samples*, the ``Sampler``'s periodic measurements, to other members as the membership changes. So the

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
-internal import HubTransport
 public import Logging
 public import ServiceLifecycle
 internal import Synchronization

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
 internal import Synchronization
 
 /// The hubs of one node, as `NodeComponent`s, which it starts, drains and ends together. A component that is added late

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubTransport
 
 /// Gives the command-line targets this program's version, from modules that they do not import.
 package enum ThisProgram {

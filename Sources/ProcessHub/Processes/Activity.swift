@@ -3,7 +3,6 @@
 internal import Distributed
 internal import Foundation
 public import HubCore
-internal import HubWire
 internal import Synchronization
 
 /// Work outside the cluster, such as a payment or a mail, that runs once the call which asked for it is saved.

@@ -3,7 +3,6 @@
 internal import CoreMetrics
 internal import HubCore
 internal import HubTransport
-internal import HubWire
 internal import Logging
 internal import Synchronization
 internal import Tracing

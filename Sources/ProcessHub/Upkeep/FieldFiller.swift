@@ -2,7 +2,6 @@
 
 internal import HubCore
 internal import HubStores
-internal import HubWire
 internal import Logging
 internal import Synchronization
 

@@ -2,7 +2,6 @@
 
 internal import ArgumentParser
 internal import Foundation
-internal import HubAdmin
 internal import ProcessHub
 internal import Synchronization
 internal import phubSupport
