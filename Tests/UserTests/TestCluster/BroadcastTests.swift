@@ -7,7 +7,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-private distributed actor Bell: Handover {
+distributed actor TowerBell: Handover {
     struct Cracked: Error, Codable {}
 
     private var rings = 0
@@ -24,7 +24,7 @@ private distributed actor Bell: Handover {
     func alterHandoverState(_ received: Int) { rings = received }
 }
 
-private distributed actor Rope: HubProcess {
+distributed actor BellRope: HubProcess {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 }
 
@@ -34,20 +34,20 @@ struct BroadcastTests {
         _ count: Int, store: (any HubStore)? = nil, _ body: (TestCluster) async throws -> Void
     ) async throws {
         try await withTestCluster(store: store == nil ? .none : .shared) {
-            $0.processes = [Bell.self, Rope.self]
+            $0.processes = [TowerBell.self, BellRope.self]
             if let store {
                 $0.store = store
                 $0.partition = .majority
             }
         } body: { cluster in
-            let bells = (0..<count).map { Child(Bell.self, id: "bell-\($0)", tags: ["tower"]) }
+            let bells = (0..<count).map { Child(TowerBell.self, id: "bell-\($0)", tags: ["tower"]) }
             try await cluster.hub(on: "a").start(bells, options: .init(deadline: .seconds(60))).result.get()
             try await body(cluster)
         }
     }
 
     private func ring(_ hub: Hub, includingSleepers: Bool = true) async throws(HubError) -> BroadcastResult<Int> {
-        try await hub.broadcast(tagged: "tower", as: Bell.self, includingSleepers: includingSleepers) {
+        try await hub.broadcast(tagged: "tower", as: TowerBell.self, includingSleepers: includingSleepers) {
             try await $0.ring()
         }
     }
@@ -71,8 +71,8 @@ struct BroadcastTests {
     @Test("an error and another kind are failures, and a process without the tag is left alone")
     func failures() async throws {
         try await withBells(2) { cluster in
-            try await cluster.hub.start(Bell.self, id: "cracked", tags: ["tower"])
-            try await cluster.hub.start(Rope.self, id: "rope", tags: ["tower"])
+            try await cluster.hub.start(TowerBell.self, id: "cracked", tags: ["tower"])
+            try await cluster.hub.start(BellRope.self, id: "rope", tags: ["tower"])
             try await cluster.hub.update("bell-1", tags: [])
             let result = try await ring(cluster.hub(on: "b"))
             #expect(result.values == ["bell-0": 1])
@@ -86,8 +86,10 @@ struct BroadcastTests {
         let store = MemoryStore()
         try await withBells(1, store: store) { cluster in
             for (id, tag) in [("sleeper", "tower"), ("other", "door")] as [(ChildID, String)] {
-                _ = try await cluster.hub.process(id, as: Bell.self, orStart: .init(), tags: [tag], idle: .seconds(60))
-                    .ring()
+                _ = try await cluster.hub.process(
+                    id, as: TowerBell.self, orStart: .init(), tags: [tag], idle: .seconds(60)
+                )
+                .ring()
             }
             try await cluster.advance(by: .seconds(120))
             #expect(try await ring(cluster.hub, includingSleepers: false).get() == ["bell-0": 1])
@@ -106,7 +108,7 @@ struct BroadcastTests {
         try await withBells(12) { cluster in
             let hub = try cluster.hub(on: "a")
             let running = Mutex((now: 0, most: 0))
-            try await hub.broadcast(tagged: "tower", as: Bell.self, concurrency: 3) {
+            try await hub.broadcast(tagged: "tower", as: TowerBell.self, concurrency: 3) {
                 running.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1)) }
                 _ = try await $0.ring()
                 running.withLock { $0.now -= 1 }
@@ -115,7 +117,7 @@ struct BroadcastTests {
 
             let began = Mutex(0)
             let task = Task {
-                try await hub.broadcast(tagged: "tower", as: Bell.self, concurrency: 1) { _ in
+                try await hub.broadcast(tagged: "tower", as: TowerBell.self, concurrency: 1) { _ in
                     began.withLock { $0 += 1 }
                     try? await Task.sleep(for: .seconds(3_600))
                 }

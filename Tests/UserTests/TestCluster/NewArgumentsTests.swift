@@ -10,13 +10,15 @@ private struct NegativePrice: Error {}
 private struct Sulking: Error {}
 
 /// Its price is an argument, and its total is its state.
-private distributed actor Till: Replicated {
+distributed actor PricedTill: Replicated {
     struct Arguments: Codable, Sendable {
         var price: Int
         var brands: Set<String> = []
         var discounts: [String: Int] = [:]
         var highestTotal = Int.max
     }
+
+    static var reads: Set<MethodName> { ["show()"] }
 
     private let arguments: Arguments
     private var total = 0
@@ -43,7 +45,7 @@ private distributed actor Till: Replicated {
     }
 }
 
-private distributed actor Shelf: HubProcess {
+distributed actor EmptyShelf: HubProcess {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 }
 
@@ -51,22 +53,23 @@ private distributed actor Shelf: HubProcess {
 struct NewArgumentsTests {
     private static let update = StartOptions(deadline: .seconds(60), existing: .update)
 
-    private func withTill(store: TestStore = .none, _ body: (TestCluster, Till) async throws -> Void) async throws {
+    private func withTill(store: TestStore = .none, _ body: (TestCluster, PricedTill) async throws -> Void) async throws
+    {
         try await withTestCluster(store: store) {
-            $0.processes = [Till.self]
+            $0.processes = [PricedTill.self]
         } body: { cluster in
-            let till = try await cluster.hub.start(Till.self, id: "t", .init(price: 1), tags: ["shop"])
+            let till = try await cluster.hub.start(PricedTill.self, id: "t", .init(price: 1), tags: ["shop"])
             try await till.sell()
             try await body(cluster, till)
         }
     }
 
-    private func update(_ hub: Hub, _ arguments: Till.Arguments) async throws(HubError) {
-        try await hub.start(Till.self, id: "t", arguments, options: Self.update)
+    private func update(_ hub: Hub, _ arguments: PricedTill.Arguments) async throws(HubError) {
+        try await hub.start(PricedTill.self, id: "t", arguments, options: Self.update)
     }
 
     private func show(_ cluster: TestCluster) async throws -> [Int] {
-        try await cluster.hub.process("t", as: Till.self).show()
+        try await cluster.hub.process("t", as: PricedTill.self).show()
     }
 
     @Test("no call is lost while updates succeed and fail", arguments: [TestStore.none, .shared, .perNode])
@@ -74,7 +77,7 @@ struct NewArgumentsTests {
         try await withTill(store: store) { cluster, till in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for name in cluster.nodes {
-                    let till = try cluster.hub(on: name).process("t", as: Till.self)
+                    let till = try cluster.hub(on: name).process("t", as: PricedTill.self)
                     group.addTask { for _ in 1...40 { try await till.sell() } }
                 }
                 for (price, name) in zip(2..., cluster.nodes) {
@@ -92,15 +95,16 @@ struct NewArgumentsTests {
     @Test("equal sets and dictionaries change nothing, and a new id is started")
     func equal() async throws {
         try await withTill { cluster, _ in
-            func arguments(_ names: [String]) -> Till.Arguments {
+            func arguments(_ names: [String]) -> PricedTill.Arguments {
                 var brands = Set<String>(minimumCapacity: names.count * (names[0] == "1" ? 1 : 20))
                 brands.formUnion(names)
                 return .init(price: 1, brands: brands, discounts: Dictionary(names.map { ($0, $0.count) }) { $1 })
             }
             let names = (1...30).map { "\($0)" }
-            try await cluster.hub.start(Till.self, id: "u", arguments(names), options: Self.update)
+            try await cluster.hub.start(PricedTill.self, id: "u", arguments(names), options: Self.update)
             let host = try #require(cluster.hub.knownChild("u")?.host)
-            try await cluster.hub(on: "c").start(Till.self, id: "u", arguments(names.reversed()), options: Self.update)
+            try await cluster.hub(on: "c").start(
+                PricedTill.self, id: "u", arguments(names.reversed()), options: Self.update)
             #expect(try cluster.hub(on: "c").knownChild("u")?.host == host)
         }
     }
@@ -137,10 +141,10 @@ struct NewArgumentsTests {
     @Test("a sleeper is updated, and wakes with the new arguments", arguments: [TestStore.shared, .perNode])
     func sleeper(store: TestStore) async throws {
         try await withTestCluster(store: store) {
-            $0.processes = [Till.self]
+            $0.processes = [PricedTill.self]
         } body: { cluster in
-            func till() throws -> Till {
-                try cluster.hub.process("t", as: Till.self, orStart: .init(price: 1), idle: .seconds(60))
+            func till() throws -> PricedTill {
+                try cluster.hub.process("t", as: PricedTill.self, orStart: .init(price: 1), idle: .seconds(60))
             }
             func sleep() async throws {
                 try await cluster.advance(by: .seconds(120))
@@ -163,17 +167,17 @@ struct NewArgumentsTests {
     @Test("replicas get them too")
     func replicas() async throws {
         try await withTestCluster {
-            $0.processes = [Till.self]
-            $0.redundancy = .replicated(3, model: .activeActive)
+            $0.processes = [PricedTill.self]
+            $0.redundancy = .replicated(3)
         } body: { cluster in
             func areAll(_ expected: [Int]) async -> Bool {
-                let replicas = (try? cluster.hub.replicas("t", as: Till.self)) ?? []
+                let replicas = (try? cluster.hub.replicas("t", as: PricedTill.self)) ?? []
                 for replica in replicas where (try? await replica.call { try await $0.show() }) != expected {
                     return false
                 }
                 return replicas.count == 3
             }
-            try await cluster.hub.start(Till.self, id: "t", .init(price: 1)).sell()
+            try await cluster.hub.start(PricedTill.self, id: "t", .init(price: 1)).sell()
             try await eventually { await areAll([1, 1]) }
             try await update(cluster.hub, .init(price: 2))
             try await eventually { await areAll([2, 1]) }
@@ -185,17 +189,17 @@ struct NewArgumentsTests {
     @Test("another kind, a declared child and a rollback are refused")
     func refusals() async throws {
         try await withTestCluster(nodes: 2) {
-            $0.processes = [Till.self, Shelf.self]
-            $0.children = [Child(Till.self, id: "t", .init(price: 1))]
+            $0.processes = [PricedTill.self, EmptyShelf.self]
+            $0.children = [Child(PricedTill.self, id: "t", .init(price: 1))]
         } body: { cluster in
-            try await cluster.hub.start(Shelf.self, id: "shelf")
+            try await cluster.hub.start(EmptyShelf.self, id: "shelf")
             for (id, policy, words) in [
                 ("shelf", .continue, "already started"), ("t", .continue, "raise its revision"),
                 ("new", .rollBack, "cannot be rolled back"),
             ] as [(ChildID, StartOptions.FailurePolicy, String)] {
                 let options = StartOptions(onFailure: policy, existing: .update)
                 let error = await #expect(throws: HubError.self) {
-                    try await cluster.hub.start(Till.self, id: id, .init(price: 2), options: options)
+                    try await cluster.hub.start(PricedTill.self, id: id, .init(price: 2), options: options)
                 }
                 #expect(error?.message.contains(words) == true && error?.outcome == .notExecuted, "\(id)")
             }
