@@ -18,11 +18,7 @@ public struct BroadcastResult<Value: Sendable>: Sendable {
 }
 
 extension Hub {
-    /// Calls every process that has a tag, and returns each result or failure.
-    ///
-    /// ```swift
-    /// try await hub.broadcast(tagged: "open", as: Room.self) { try await $0.announce("closing") }.get()
-    /// ```
+    /// Calls every process that has a tag, and returns each result or failure. See <doc:RegistryAndTags>.
     ///
     /// It first asks every member for its ids, so it reaches each process whose start had returned, on any node. A
     /// process of another kind is not called, and fails with ``HubError/Code/wrongKind``.
