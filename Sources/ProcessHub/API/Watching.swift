@@ -9,13 +9,9 @@ internal import Synchronization
 extension HubProcess {
     /// Has one of this process's methods called once, when another process has ended.
     ///
-    /// ```swift
-    /// try await watch(station) { try await $0.ended($1) }
-    /// ```
-    ///
     /// The watch names the start that is current now, so a move, a restart or a failover is no end. If the process does
     /// not run, the method is called at once. The watch belongs to this process's state, like a send, and keeps it
-    /// awake. Watching the same start again replaces the watch.
+    /// awake. Watching the same start again replaces the watch. <doc:Trees> has an example.
     ///
     /// This waits for one answer from the other members, because this node's registry may be behind. To watch many
     /// processes, pass them together.
