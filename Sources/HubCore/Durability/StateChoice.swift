@@ -74,8 +74,10 @@ extension FoundCopy {
         if dominates(other.point) { return true }
         // An old version of the library, which knows no lineages, saves a state without one.
         if hasState, state.lineage == nil, mayFollow(other) { return true }
-        // The other state may be unchanged since a point that this one dominates.
-        return hasState && other.state.lineage?.unchangedSince.map(dominates) ?? false
+        // The other state may be unchanged since a point that this one dominates. But if it follows a stop that has
+        // erased this one, it stands for that stop, whose tombstone it has replaced.
+        guard hasState, other.state.lineage?.unchangedSince.map(dominates) == true else { return false }
+        return other.lastStop.map { $0 < epoch.stamp } ?? true
     }
 
     /// Whether this state is later, and went on from all that the other's replicas had confirmed. The other's further

@@ -146,6 +146,14 @@ struct StateChoiceTests {
         #expect(state(5, turns: 1, in: lineage(5, from: [stop], silent: 0)).dominates(forked))
     }
 
+    @Test("an erased state does not return if the id was started again, and has not changed since")
+    func erasedAndStartedAgain() {
+        let (erased, stop) = (state(3, turns: 2), FoundCopy.erased(at: Self.epoch(4).stamp))
+        let unchanged = state(5, turns: 0, in: lineage(5, from: [stop], silent: 0, isChanged: false))
+        let choice = StateChoice(among: [unchanged], own: erased)
+        #expect(choice.winner == unchanged && choice.losers.isEmpty)
+    }
+
     @Test("states of a release without lines are ordered by epoch")
     func earlierRelease() {
         let choice = StateChoice(among: [state(2, turns: 5), state(3, turns: 7, in: nil), state(1, turns: 3, in: nil)])
