@@ -38,7 +38,8 @@ extension HubContext {
         else { return nil }
         // An operator has moved it to a member.
         let nodes = registry.placedOn(placingRow(of: slot))
-        return nodes.count == 1 && view?.contains(nodes[0]) == true ? nil : period
+        guard let first = nodes.first, nodes == [first] || nodes == .balancerPin(first) else { return period }
+        return view?.contains(first) == true ? nil : period
     }
 
     /// Forgets a child that was stopped, or that runs on a member after all.
