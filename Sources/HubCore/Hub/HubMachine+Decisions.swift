@@ -27,38 +27,7 @@ extension HubMachine {
             for item in items {
                 let place = ItemPlace(chunk: chunk, place: item.place)
                 if resendAnswerIfRetry(place) { continue }
-                let isLacking = isLacking(item.child.kind)
-                let found = hub.registry.find(item.child.id)
-                let mayBeInTree = item.child.link != nil || !hub.registry.families.isEmpty
-                if mayBeInTree, waitsForOrphan(.start([item], existing), found, request) { continue }
-                if let first = earlierRecipient(of: item, found, request) {
-                    pass(.start([item], existing), to: first, request, place, &toForward)
-                    continue
-                }
-                let host = existing == .update ? host(toUpdate: found) : nil
-                guard let owner = host ?? hub.decider(of: item, found) else {
-                    if hub.isAway(item, found) {
-                        waitForNodes(of: item, found, existing, request, place, &toForward)
-                        continue
-                    }
-                    // No member can run this kind. The node that would otherwise own the child rejects the start.
-                    let refuser = hub.refuser(hash: found.hash)
-                    if refuser == hub.node { refuseKind(item, found, existing, request, place) }
-                    if refuser != hub.node { pass(.start([item], existing), to: refuser, request, place, &toForward) }
-                    continue
-                }
-                let decider = host ?? serialize(item, found, request, owner: owner)
-                guard decider == hub.node else {
-                    pass(.start([item], existing), to: decider, request, place, &toForward)
-                    continue
-                }
-                var item = item
-                if mayBeInTree, !link(&item.child, found, existing, request, place) { continue }
-                if isLacking {  // this node lacks more kinds than members track
-                    refuseKind(item, found, existing, request, place)
-                } else {
-                    start(item, found, existing, request, place)
-                }
+                decideStart(item, existing, request, place, &toForward)
             }
         case .stop(let items), .undo(let items):
             for item in items {
@@ -82,6 +51,45 @@ extension HubMachine {
             change(item, request, place)
         }
         passOn(toForward, request)
+    }
+
+    /// Starts or refuses one child, or passes it on to the node that must decide.
+    private mutating func decideStart(
+        _ item: StartItem, _ existing: StartOptions.ExistingPolicy, _ request: OperationRequest, _ place: ItemPlace,
+        _ toForward: inout [(owner: NodeName, work: OperationRequest.Work)]
+    ) {
+        let isLacking = isLacking(item.child.kind)
+        let found = hub.registry.find(item.child.id)
+        let mayBeInTree = item.child.link != nil || !hub.registry.families.isEmpty
+        if mayBeInTree, waitsForOrphan(.start([item], existing), found, request) { return }
+        if let first = earlierRecipient(of: item, found, request) {
+            pass(.start([item], existing), to: first, request, place, &toForward)
+            return
+        }
+        let host = existing == .update ? host(toUpdate: found) : nil
+        guard let owner = host ?? hub.decider(of: item, found) else {
+            if hub.isAway(item, found) {
+                waitForNodes(of: item, found, existing, request, place, &toForward)
+                return
+            }
+            // No member can run this kind. The node that would otherwise own the child rejects the start.
+            let refuser = hub.refuser(hash: found.hash)
+            if refuser == hub.node { refuseKind(item, found, existing, request, place) }
+            if refuser != hub.node { pass(.start([item], existing), to: refuser, request, place, &toForward) }
+            return
+        }
+        let decider = host ?? serialize(item, found, request, owner: owner)
+        guard decider == hub.node else {
+            pass(.start([item], existing), to: decider, request, place, &toForward)
+            return
+        }
+        var item = item
+        if mayBeInTree, !link(&item.child, found, existing, request, place) { return }
+        if isLacking {  // this node lacks more kinds than members track
+            refuseKind(item, found, existing, request, place)
+        } else {
+            start(item, found, existing, request, place)
+        }
     }
 
     /// Opens the table entry that keeps this request's answers, so that a retry gets the same ones.

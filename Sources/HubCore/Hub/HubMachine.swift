@@ -130,6 +130,12 @@ package struct HubMachine: Machine, Equatable {
         requests.ask(id, .change(change), deadline: deadline, &hub)
     }
 
+    private mutating func restoreChanged(to status: RestoreStatus) {
+        // Statuses are posted from several threads, and a stale one could hold operations back for ever.
+        if status.isLater(than: hub.restore) { hub.restore = status }
+        requests.resumePreparations()
+    }
+
     private mutating func take(_ event: HubEvent) {
         switch event {
         case .recalled(let records, let members, let hasStates):
@@ -157,9 +163,7 @@ package struct HubMachine: Machine, Equatable {
             ask(id, ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags), by: deadline)
         case .moveAsked(let id, let child, let node, let end): ask(id, ChangeItem(moving: child, to: node), by: end)
         case .rebalanceAsked(let id, let child, let node, let deadline):
-            var item = ChangeItem(moving: child, to: node)
-            item.isRebalancing = true
-            requests.ask(id, .change(item), deadline: deadline, &hub)
+            ask(id, ChangeItem(moving: child, to: node, isRebalancing: true), by: deadline)
         case .temporaryPinAsked(let id, let child, let node, let deadline):
             ask(id, ChangeItem(moving: child, to: node, isTemporary: true), by: deadline)
         case .restartAsked(let id, let child, let isFresh, let deadline):
@@ -167,10 +171,7 @@ package struct HubMachine: Machine, Equatable {
             ask(id, ChangeItem(restarting: child, isFresh: isFresh), by: deadline)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
         case .lookedUp(let lookup, let result): requests.lookedUp(lookup, result, &hub)
-        case .restoreChanged(let status):
-            // Statuses are posted from several threads, and a stale one could hold operations back for ever.
-            if status.isLater(than: hub.restore) { hub.restore = status }
-            requests.resumePreparations()
+        case .restoreChanged(let status): restoreChanged(to: status)
         case .watches(let event): watches.take(event, &searches, &hub)
         case .instancesStarted(let instances, let recovered):
             for instance in instances { hosting.started(instance, recovered: recovered[instance], &hub) }

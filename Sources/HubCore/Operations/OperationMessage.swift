@@ -124,10 +124,11 @@ package struct ChangeItem: Hashable, Sendable {
     /// The restart discards the child's unsaved state.
     package var isFresh = false
 
-    package init(moving child: ChildID, to host: NodeName?, isTemporary: Bool = false) {
+    package init(moving child: ChildID, to host: NodeName?, isTemporary: Bool = false, isRebalancing: Bool = false) {
         self.child = child
         self.host = host
         self.isTemporary = isTemporary
+        self.isRebalancing = isRebalancing
         known = .zero
     }
 
