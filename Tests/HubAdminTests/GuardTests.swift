@@ -56,7 +56,7 @@ struct GuardTests {
         #expect(try FileManager.default.contentsOfDirectory(atPath: directory.path) == ["token"])
     }
 
-    @Test("a token grants only its own access level, and the read-only token is optional")
+    @Test("a token grants only its own access level, and a read-only token that others can read is refused")
     func access() throws {
         let directory = StatusDirectory(FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path)
         defer { try? FileManager.default.removeItem(atPath: directory.path) }
@@ -66,8 +66,8 @@ struct GuardTests {
         #expect(texts.map { tokens.access(by: $0) } == [.read, .all] && tokens.access(by: "") == nil)
         let reading = AdminToken.path(in: directory, for: .read)
         try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: reading)
-        let rest = try AdminTokens.made(in: directory, log: log)
-        #expect(texts.map { rest.access(by: $0) } == [nil, .all])
+        let refusal = #expect(throws: HubError.self) { try AdminTokens.made(in: directory, log: log) }
+        #expect(refusal?.message.contains("chmod 600") == true)
     }
 
     @Test("the API requires TLS on addresses other than loopback")

@@ -86,9 +86,8 @@ struct SwitchboardTests {
         _ = try await b.connection(to: "a")
         await b.stop()
         await a.stop()
-        // After its own end a node does not listen again.
-        let c = try await TestNode.start("c") { $0.listen = ListenAddress(host: a.address.host, port: a.address.port) }
-        await c.stop()
+        // After its own end a node does not listen again. Binding the port would not show that: it is free for any test.
+        #expect(a.switchboard.listener?.isActive != true)
         #expect(a.recorder.now.events.count { $0.word == "listener-closed" } == 1)
     }
 
