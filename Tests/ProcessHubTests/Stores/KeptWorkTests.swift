@@ -150,8 +150,13 @@ struct KeptWorkTests {
             try await withIdempotencyKey("k") { try await till.mail() }
             _ = try await till.add(0, closing: true)
             try await cluster.settle()
-            let refusal = await failure { try await cluster.hub.restoreBackup(from: file) }
-            #expect(refusal?.code == .refused && refusal?.message.contains("Mail") == true)
+            // On a busy machine the stop can outlast `settle()`. The restore is then refused because the till exists.
+            var refusal: HubError?
+            try await eventually {
+                refusal = await failure { try await cluster.hub.restoreBackup(from: file) }
+                return refusal?.outcome != .notExecuted || refusal?.code == .refused
+            }
+            #expect(refusal?.code == .refused && refusal?.message.contains("Mail") == true, "\(refusal as Any)")
             #expect(try await till.add(0) == 0)
         }
     }

@@ -251,6 +251,7 @@ struct WatchTests {
         defer { try? FileManager.default.removeItem(atPath: path) }
         func restoreAndStop(in cluster: TestCluster) async throws {
             try await cluster.hub.restoreBackup(from: path, options: .init(existing: .overwrite))
+            try await cluster.settle()
             try await cluster.move("a")
             try await cluster.move("warden")
             try await cluster.stop("b")
