@@ -7,6 +7,10 @@ public import Foundation
 #endif
 
 /// Calls and follows processes through a gateway, for one user. Make one when the user signs in, and share it.
+///
+/// Each client has its own order of commands, and so has an ``Outbox``, whose commands bring no optimistic updates. Up
+/// to 1,000 ordered commands for one id can wait, and up to 32 of them share a request. A command's time includes its
+/// wait. If that time ends or the call is cancelled meanwhile, it fails with the code `waitingForCommand`.
 public struct GatewayClient: Sendable {
     let connection: Connection
     let streams: Streams

@@ -11,6 +11,11 @@ public import ProcessHub
 ///
 /// Each step is logged before it runs, so a failed expectation follows the line that names its step.
 ///
+/// To check that a timer or a send survives without a further call, advance the clock and look at your fakes before you
+/// call the entity again. After a crash, an activity's next attempt comes 5 to 10 seconds later, plus its usual pause.
+///
+/// Call `settle()` before you cause a fault of your own, because nodes that are starting or leaving are not crashed.
+///
 /// - Parameters:
 ///   - only: the one step to run, to repeat a failure.
 ///   - logger: where the steps are logged, at the level `info`.

@@ -12,6 +12,8 @@ extension TestCluster {
     /// loop that sleeps for an hour runs 24 times in a day. At each stop, the woken code runs until it ends or sleeps
     /// on the clock again. If it does neither within half a second, the clock moves on without it.
     ///
+    /// A `Task.detached` or a task of the test gets only 20 ms. The intervals of saves keep real time.
+    ///
     /// The wait before a failed process restarts ends by this clock or in real time, whichever comes first. So does a
     /// grace period for a lost node. The clock stops for those up to 100 times. Deadlines and failure detection keep real
     /// time, so advancing fails no call and kills no node.

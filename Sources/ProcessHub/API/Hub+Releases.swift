@@ -23,6 +23,9 @@ extension Hub {
     /// It joins no cluster and writes nothing, so it can run beside the nodes. It decodes arguments, states, journals,
     /// timers, pending sends and events, a page at a time, and calls no method of a process. See <doc:NewReleases>.
     ///
+    /// On PostgreSQL, a role that may only read is enough. To check against a standby, add `target_session_attrs=any`
+    /// to the address.
+    ///
     /// - Parameters:
     ///   - id: the hub's name.
     ///   - cluster: the cluster's name, which is part of the keys in PostgreSQL and etcd.

@@ -22,6 +22,13 @@ extension Hub {
     /// Inside ``withIdempotencyKey(_:isolation:_:)``, the transaction happens once. The hub needs
     /// ``HubConfiguration/allowsTransactions``. See <doc:Transactions>.
     ///
+    /// The entities take their turns in the order of their ids, and each runs its methods in the order of your calls. A
+    /// task that outlives a method is not undone. On the caller's side, an interceptor sees one call, named
+    /// `(transaction)`.
+    ///
+    /// One entity remembers the idempotency key, for its `keyRetention` and even after it stops. That is the lead, or
+    /// else the entity whose id sorts first. A repeat may make its calls in another order.
+    ///
     /// - Parameters:
     ///   - isolation: the caller's actor, on which the closure runs.
     ///   - body: makes the calls.

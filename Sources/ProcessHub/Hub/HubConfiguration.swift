@@ -53,12 +53,18 @@ public struct HubConfiguration: Sendable {
 
     /// Whether ``Hub/transaction(isolation:_:)`` may change several entities together. Set it on all members before the
     /// first transaction. Such a hub is backed up with its database. See <doc:Transactions>.
+    ///
+    /// In such a hub, a query fails with ``HubError/Code/tooLarge`` if it reads more than 2,000 states of over 16 KiB.
     public var allowsTransactions = false
     /// Whether an awake entity with a large state saves only what has changed. That needs a shared store, and no
     /// replicas. See <doc:LargeState>.
     ///
     /// It is on by default with PostgreSQL and with a test's shared store. Other stores may limit the size of a record.
     /// Differences let a state grow past that limit unnoticed, and it could then never be written whole again.
+    ///
+    /// An entity's first few changes after a wake are saved whole, because differences pay only for one that stays
+    /// busy. It is saved whole once more when it sleeps or its node leaves. Differences take about 1.3 times the size
+    /// of the encoded state in memory.
     public var savesDifferences: Bool {
         get { choiceOfDifferences ?? (store is any Committing && store?.isShared == true) }
         set { choiceOfDifferences = newValue }

@@ -39,6 +39,8 @@ public protocol Activity: Codable, Sendable {
 
     /// Makes one attempt. It does not block the process's calls, and may run again unless ``retry`` is
     /// ``ActivityRetry/never``. Throw ``RetryLater`` to choose the time of the next attempt.
+    ///
+    /// A trap in it counts as a trap of the process that has performed the activity.
     func run(_ context: ActivityContext) async throws -> Output
 }
 

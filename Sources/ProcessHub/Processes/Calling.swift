@@ -79,6 +79,10 @@ extension HubProcess {
 /// seconds by default), which it replaces. A local turn normally runs in its caller's task without a time limit; here
 /// it gets its own task so that it can time out. For `withLocal`, the deadline applies only until the closure starts.
 ///
+/// If the caller's task is already cancelled, a call to another node is not sent, and fails with
+/// ``HubError/Code/cancelled``. A call on the same node still runs, as on any actor, and a cast is still sent. A stop
+/// does not interrupt a method that runs in its caller's task.
+///
 /// - Parameters:
 ///   - time: how long the calls may take together, from now.
 ///   - isolation: the caller's actor, on which the closure runs.

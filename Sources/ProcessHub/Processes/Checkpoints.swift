@@ -12,6 +12,8 @@ extension ActivityContext {
     /// node loses one. The checkpoints of an attempt that was taken for lost are ignored. An attempt that has changed the
     /// checkpoint uses up no retry, so keep only progress in it. See <doc:Activities>.
     ///
+    /// Backups and dead letters keep the checkpoint. No tool shows it, and erasing removes it.
+    ///
     /// - Throws: ``HubError``: ``HubError/Code/unencodableArguments``, or ``HubError/Code/tooLarge`` if the encoded value
     ///   exceeds 256 KiB. The checkpoint before it stays then.
     public func checkpoint(_ value: some Encodable) throws(HubError) {

@@ -16,14 +16,23 @@ internal import HubWire
 /// ```
 ///
 /// See <doc:Entities>.
+///
+/// `Hub.init` throws if an entity has concurrent turns, or if the hub's distribution is `.guided`.
 public protocol Entity: Replicated where Arguments == NoArguments {
     /// The type of ``state``, which cannot be a class.
     associatedtype State
 
     /// All that the entity keeps. Any other stored `var` must be ``Transient``.
     ///
-    /// A change by a `Task` between calls is saved shortly after. An entity with a journal or a ``HubProcess/run()``
-    /// refuses it.
+    /// A change by a `Task` between calls is saved after a second, or twice the time since the last call, and within 32
+    /// seconds. A crash before that loses it, and a call that throws meanwhile undoes it. An entity with a journal or a
+    /// ``HubProcess/run()`` undoes such a change, and its next call fails with the reason. Its `run()` cannot send.
+    ///
+    /// Objects, pointers and closures in it make calls slower, because the hub encodes it to find and undo their
+    /// changes.
+    ///
+    /// Each struct and each collection counts as one of the 512 levels that it may have. If a timer or a send makes it
+    /// impossible to save, that counts as if the method had thrown. The change of a cast is then lost.
     var state: State { get set }
 
     /// How long it stays in memory without a call if the hub has a store; two minutes by default, and `nil` for ever.
@@ -31,10 +40,15 @@ public protocol Entity: Replicated where Arguments == NoArguments {
 
     /// How long it is kept without a call, awake or asleep: at least a second, and by default `nil` for ever. It is
     /// removed up to an eighth of this time late.
+    ///
+    /// If a release lengthens or removes it, that applies at once. A shorter time applies from an entity's next call,
+    /// and a new one from its next wake.
     static var expiry: Duration? { get }
 
     /// How long each change is remembered, with its calls, their origins and the release: from a minute to 100 years.
     /// By default `nil`, for no history. See <doc:History>.
+    ///
+    /// While the members disagree on it, as with a canary, the longest time counts.
     static var history: Duration? { get }
 
     /// The paths of the properties whose values stay out of the ``history``, as in `login.token`; none by default.
@@ -51,10 +65,17 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     ///
     /// ProcessHub 1.5 did not save which paths were secret. If `migrate` both renames and changes a secret of a state from
     /// that time, keep its old path here, and list it as dropped in ``formerProperties``.
+    ///
+    /// An erasure of a query's matches cannot search the histories of stopped entities by a secret. A field that is
+    /// computed from the whole state counts as one.
     static var secretProperties: [String] { get }
 
     /// The properties that ``State`` had in earlier releases, and whether each was dropped or renamed. Keep an entry for
     /// as long as an entity may sleep with that property. See <doc:RenamingAndConverting>.
+    ///
+    /// The store records that a release has run without a property, so a later addition is not taken for a rename. A
+    /// backup file lacks that record. After you have restored one into an empty store, declare the drop before you add
+    /// a property.
     static var formerProperties: [FormerProperty] { get }
 
     /// Whether it serves a stored state with properties that ``State`` lacks, and saves them again; `true` by default.
@@ -62,6 +83,14 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     ///
     /// While a state has a nested one, each call that changes the state decodes it twice. That slows large states down, so
     /// list a property that is gone for good in ``formerProperties``.
+    ///
+    /// A copy of a value does not get its unknown properties. A call is undone, and fails with
+    /// ``HubError/Code/unsavableState``, if a value has an unknown property and the call does one of these:
+    ///
+    /// - It changes or replaces an element, an optional, a payload or a dictionary's value that has no `id`. Removing
+    ///   it works, and so does setting another in a later call.
+    /// - It removes the value from a dictionary, and adds another entry. That might be the same value under a new key.
+    /// - It seems to move the value elsewhere in the state, or to swap it with another.
     static var keepsUnknownProperties: Bool { get }
 
     /// The parts of the state that ``Hub/query(_:)`` can compare and sort by; none by default.

@@ -13,6 +13,9 @@ internal import HubCore
 /// unknown is repeated until its deadline. A key covers one call to each process, and does not apply to the read-only
 /// methods in ``Handover/reads``. See <doc:ExactlyOnce>.
 ///
+/// A repeat counts as having other arguments if their ``Growing`` type has gained a property meanwhile, or if the
+/// default of such a property varies, as `UUID()` does. A gateway's commands are not affected.
+///
 /// - Parameters:
 ///   - key: from 1 to 255 bytes, without control characters.
 ///   - isolation: the caller's actor, on which the closure runs.

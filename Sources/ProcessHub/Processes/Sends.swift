@@ -19,6 +19,10 @@ extension HubProcess {
     /// receiver has saved its own. Sends to one receiver run in order. One that cannot be delivered ends in the hook
     /// ``HookKey/sendFailed`` and as a ``DeadLetter``. See <doc:Sends>.
     ///
+    /// If this process stops, a library process delivers its sends: the *outbox drainer* `$hub.heir:ID`. The sends of a
+    /// fresh entity with the same id may overtake them. An answer that had arrived before the stop, and was not handled
+    /// yet, becomes a dead letter.
+    ///
     /// - Parameters:
     ///   - receiver: a reference from ``Hub/process(_:as:orStart:metadata:tags:idle:)`` starts it if necessary.
     ///   - deadline: how long one attempt may take before it is cancelled: at most an hour, and the node's call deadline

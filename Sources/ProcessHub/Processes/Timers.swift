@@ -17,6 +17,9 @@ extension HubProcess {
     ///
     /// The timer belongs to the process's state. See <doc:Timers>.
     ///
+    /// A process may have 10,000 timers, with 16 MiB of arguments in all. They follow the system's time. If that is set
+    /// forward, the timers that have become due fire within a second. If it is set back, timers wait longer.
+    ///
     /// - Parameters:
     ///   - name: a timer of this name is replaced.
     ///   - time: on ``ProcessContext/clock``. A time that has passed means now.
@@ -43,6 +46,13 @@ extension HubProcess {
     /// Has the process call one of its own methods whenever the clocks of a time zone match some date components.
     ///
     /// A time of day fires once on the days on which the clocks change. See <doc:Timers>.
+    ///
+    /// When the clocks go back, a time that comes twice fires only the first time. When they go forward, a time that
+    /// they skip fires late: 02:30 becomes 03:30. A timer for every minute or hour keeps its pace through both changes.
+    /// The zone's rules come from `/usr/share/zoneinfo`, or from the folder that `TZDIR` names.
+    ///
+    /// `day: 31` fires only in the months that have this day. `weekday: 2, weekdayOrdinal: 1` fires at midnight, as the
+    /// first Monday of each month begins.
     ///
     /// - Parameters:
     ///   - name: a timer of this name is replaced.
