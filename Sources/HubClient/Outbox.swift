@@ -6,6 +6,9 @@ public import Foundation
 /// restarts of the app.
 ///
 /// Commands for one id leave in order, one at a time. Open one outbox for a user, and keep ``run()`` going.
+///
+/// It sends to 16 ids at a time. If the token is rejected, the commands wait until the same user has a valid one. Its
+/// files are not encrypted.
 public actor Outbox {
     /// Thrown when 1,000 commands are already waiting in the outbox.
     public struct Full: Error {}

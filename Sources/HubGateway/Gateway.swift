@@ -29,6 +29,30 @@ internal import Synchronization
 /// - A command's part `lists` lasts a second at most, and counts also if its client chooses not to wait.
 /// - A `list` counts each result for each follower, timed from the change. Its query is the part `lists`.
 /// - A `live` value counts when a client begins to follow it, and when it fails.
+///
+/// ## Optional parts of the protocol
+///
+/// A client works without these. The manual's *The gateway in detail* has the rest of the protocol.
+///
+/// - With `?numbers=rounded` after a route, the gateway refuses an input's integers from 2⁵³ on.
+/// - A command may have the client's name in `lists`. Each of the client's lists that has this name in `signals` then
+///   gets the event `shown`, which says that its last snapshot has the commands with these `keys`. That may come before
+///   their answers, or be lost.
+/// - A command may have `next` before its `input`: the bodies of up to 31 further commands, as strings. Each is checked
+///   and run in order, until a second is over or one fails with anything but its refusal. The response has one line for
+///   each command that was tried.
+/// - The answer of `GET v1/time` has `kinds`, with the FNV-1a hashes of each kind's command names, and `sharedBytes`,
+///   the size that a body with `next` may have. Gateways up to 1.6 send neither, and ignore `next`.
+/// - A stream may have a name in `stream`. It then replaces an earlier stream of that name.
+/// - With `"differences":true`, a stream may have the event `difference` in place of a list's next `snapshot`. To build
+///   its data, join the `parts`: each is `count` bytes of the last snapshot's data, beginning at `from`, and then
+///   `text`. `check` is the result's 32-bit FNV-1a hash.
+/// - With `"changes":true`, a stream begins with the event `opened`, which has a `handle`.
+///
+/// `POST v1/change` changes such a stream. Its body has the `handle`, a `number` that counts the stream's changes from
+/// 1, the indices to end in `drop`, and new entries in `follow`. Those get the indices after all that the stream has
+/// had. Send one change at a time. The stream confirms it with the event `changed`. After `unchanged`, an error or two
+/// seconds, open a new stream.
 public final class Gateway<User: Identifiable & Sendable>: Sendable where User.ID: CustomStringConvertible {
     /// The authenticated user of one request.
     struct Caller: Sendable {

@@ -3,6 +3,9 @@
 internal import ProcessHub
 
 /// What one node's gateway accepts. Requests beyond a limit are refused at once, and run nothing.
+///
+/// The gateway also fetches only eight reads and eight snapshots at a time for one user, and fewer if they are large.
+/// So a slow process can delay that user's other reads, which get status 429 after four seconds.
 public struct GatewayLimits: Sendable {
     /// The size of a request's body.
     public var bodyBytes = 64 << 10
@@ -19,6 +22,9 @@ public struct GatewayLimits: Sendable {
     ///
     /// Beyond it, requests are refused and streams wait. JSON that is slow to read or write counts as 20 KiB for each
     /// millisecond. Unless you set it, it is 2 MiB, and grows in proportion if you raise ``requestsPerSecond``.
+    ///
+    /// A request to follow is small, but makes much work. So each attempt to follow a live value or a list counts as 32
+    /// KiB, or as 96 KiB if the entity tracks presence.
     public var bytesPerSecond: Int {
         get { chosenBytesPerSecond ?? Int(Double(2 << 20) * weight) }
         set { chosenBytesPerSecond = newValue }

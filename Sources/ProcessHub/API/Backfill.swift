@@ -6,6 +6,9 @@ internal import HubCore
 /// ``Hub/run(_:isolation:progress:)``.
 ///
 /// See <doc:Backfills>.
+///
+/// A declared backfill does not wait for an `after` that no release has declared. It pauses while 5,000 of its calls
+/// have failed or are unanswered, so a broken method does not leave a dead letter for every entity.
 public struct Backfill: Sendable {
     /// The name that identifies the backfill in its hub, across all releases. No job may have it too.
     public let name: String

@@ -119,6 +119,8 @@ extension Publishing {
 
     /// Makes a call, and subscribes to exactly the events that are published after it.
     ///
+    /// The events may begin earlier if `run()` or a concurrent call publishes during the call.
+    ///
     /// ```swift
     /// let (members, changes) = try await room.subscribe { try await $0.members }
     /// ```

@@ -6,6 +6,18 @@ internal import HubCore
 /// An entity that knows which users follow it through a gateway.
 ///
 /// A user is present while any of their tabs or apps follows one of its live values. See <doc:Presence>.
+///
+/// Every 4 seconds, each gateway tells the entity who follows it, in a call named `(presence)`. A leave is reported
+/// like this:
+///
+/// - If the user closes their last tab or stops following: after about 7 seconds, or up to 20 if their previous stream
+///   was at another gateway. A hidden tab stays present, unless the browser freezes or discards it.
+/// - If the user reconnects within 5 seconds, or within 14 after a gateway has ended: never.
+/// - If the client does not come back, or its gateway cannot reach the entity: within 20 seconds.
+/// - If all nodes crash, and the hub has a store: 20 seconds after the restart, for the users who have not come back.
+/// - If a device loses its network without closing the connection: within a minute.
+/// - If the entity is stopped or erased: never. It forgets who was present, and users who still follow it join the
+///   fresh entity.
 public protocol PresenceTracking: Entity, Publishing {
     /// Tells the entity who has come and gone. It runs like a call, and is saved together with ``present``.
     ///

@@ -39,6 +39,8 @@ extension Publishing {
     /// If the process saves synchronously, readers get the event once the store and the replicas have it, and otherwise
     /// at once. If an event cannot be encoded or exceeds 512 KiB, an entity's call fails and is undone. In any other
     /// process, the node logs an error, and readers get an error in the event's place.
+    ///
+    /// Events that a process publishes in `alterHandoverState` or `terminate` are dropped.
     public func publish(_ event: Event) {
         let calls = actorSystem.calls
         var bytes: [UInt8] = []
