@@ -36,6 +36,8 @@ internal import Tracing
 /// contain `trace`, `span` or `b3`, and no baggage. A `tracestate` that does not fit loses entries from its end. A timer
 /// begins a new trace, or a repeating one would never end it.
 ///
+/// After 50 sends or activities in a row, a new trace begins too, with a link to the old one.
+///
 /// A request to the admin API or a gateway continues its `traceparent`. A gateway takes no baggage from its clients.
 /// Initializers and `run()` get no context.
 public struct TracingInterceptor: CallInterceptor {

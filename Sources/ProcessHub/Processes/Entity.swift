@@ -36,6 +36,9 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     var state: State { get set }
 
     /// How long it stays in memory without a call if the hub has a store; two minutes by default, and `nil` for ever.
+    ///
+    /// With a shared store, an idle entity also falls asleep when its node leaves or another joins, instead of moving.
+    /// Its `terminate` may then run after it has woken elsewhere.
     static var idle: Duration? { get }
 
     /// How long it is kept without a call, awake or asleep: at least a second, and by default `nil` for ever. It is

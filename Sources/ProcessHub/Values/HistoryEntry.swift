@@ -78,6 +78,9 @@ public struct HistoryCall: Hashable, Codable, Sendable {
     /// What caused the call.
     public let origin: Origin
     /// The name of the user, token, timer, sender, activity or job.
+    ///
+    /// The full-access token is called `(full access)`. An answer method has the name of its activity, or the id of the
+    /// process that answers its send.
     public let name: String?
     /// The same text for all calls of one transaction, whichever entities they changed.
     public let transaction: String?
