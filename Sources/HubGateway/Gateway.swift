@@ -53,6 +53,16 @@ internal import Synchronization
 /// 1, the indices to end in `drop`, and new entries in `follow`. Those get the indices after all that the stream has
 /// had. Send one change at a time. The stream confirms it with the event `changed`. After `unchanged`, an error or two
 /// seconds, open a new stream.
+///
+/// `POST v1/signal` sends signals. Its body has the client's name in `client`, the number of signals that it has sent
+/// before in `sent`, and up to 64 `signals`, each with `name`, `id` and `value`. The `result` has a code for each that
+/// is refused, and `null` for the others. A live value with the client's name in `signals` has these events:
+///
+/// - `signal` has a `name` and a `value`, and a `user` unless the process sent it.
+/// - `output` has `values` of the activity with this `name`, `key` and `attempt`. `id` is new for each attempt, and
+///   `first` counts the values before them. The last has an `end`, which is `over` or `cutShort`.
+/// - `settled` says that all running outputs have been repeated since `snapshot` or `resumed`. Any other that the
+///   client has is over.
 public final class Gateway<User: Identifiable & Sendable>: Sendable where User.ID: CustomStringConvertible {
     /// The authenticated user of one request.
     struct Caller: Sendable {

@@ -6,6 +6,14 @@ internal import ProcessHub
 ///
 /// The gateway also fetches only eight reads and eight snapshots at a time for one user, and fewer if they are large.
 /// So a slow process can delay that user's other reads, which get status 429 after four seconds.
+///
+/// These limits are fixed too:
+///
+/// - JSON may be nested 32 levels deep, or the status is 400.
+/// - A user's id may have 140 bytes when percent-encoded, or the status is 403.
+/// - A body must arrive within 10 seconds, or the status is 408.
+/// - A user may have 16 MiB of answers that they have not read, or the status is 429.
+/// - If a client reads nothing of a stream or a large answer for 30 to 40 seconds, the gateway closes the connection.
 public struct GatewayLimits: Sendable {
     /// The size of a request's body.
     public var bodyBytes = 64 << 10

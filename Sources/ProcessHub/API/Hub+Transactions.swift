@@ -29,6 +29,9 @@ extension Hub {
     /// One entity remembers the idempotency key, for its `keyRetention` and even after it stops. That is the lead, or
     /// else the entity whose id sorts first. A repeat may make its calls in another order.
     ///
+    /// The closure cannot call `hub.stop` or `hub.erase`, so call a method that uses `context.stop()`. It cannot
+    /// contain another transaction or an idempotency key, nor call a kind that saves at intervals.
+    ///
     /// - Parameters:
     ///   - isolation: the caller's actor, on which the closure runs.
     ///   - body: makes the calls.

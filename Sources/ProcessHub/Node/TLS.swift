@@ -26,6 +26,13 @@ package import HubCore
 ///
 /// A node does not start if peers would reject its certificate: ``Node/run()`` throws ``HubError/Code/untrusted`` with
 /// the file and the reason. Changed files are reloaded; if they are invalid, the old certificates stay in use.
+///
+/// Three rolling deploys change from files to a secret, and the reverse order leads back:
+///
+/// - First add `PHUB_SECRET`, or `alsoTrusting(secret:)` in code. The nodes show their files, and accept both.
+/// - Then remove `PHUB_CERT` and `PHUB_KEY`. In code, use the secret and ``alsoTrusting(authority:)``. The nodes show
+///   the secret's certificates, and accept both.
+/// - Finally remove `PHUB_CA`.
 public struct TLS: Hashable, Sendable {
     private enum Own: Hashable {
         case files(chain: String, key: String)

@@ -18,6 +18,10 @@ internal import HubWire
 /// See <doc:Entities>.
 ///
 /// `Hub.init` throws if an entity has concurrent turns, or if the hub's distribution is `.guided`.
+///
+/// If its host lacks a method that is called, an entity moves to a node that has it. That needs the default
+/// distribution, and an entity that is not pinned. The target must have every method of the current host and a
+/// placement weight above 0, and must not be cordoned.
 public protocol Entity: Replicated where Arguments == NoArguments {
     /// The type of ``state``, which cannot be a class.
     associatedtype State
@@ -33,6 +37,10 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     ///
     /// Each struct and each collection counts as one of the 512 levels that it may have. If a timer or a send makes it
     /// impossible to save, that counts as if the method had thrown. The change of a cast is then lost.
+    ///
+    /// To encode only the new and changed elements of its arrays, an entity keeps the last encoding of a state of 1 kB
+    /// or more. That takes up to twice its size in memory. A state is always encoded whole if it holds objects,
+    /// hand-written coding or `CodingKeys`, or properties that only another release knows.
     var state: State { get set }
 
     /// How long it stays in memory without a call if the hub has a store; two minutes by default, and `nil` for ever.

@@ -34,7 +34,6 @@ struct BackfillsGuideTests {
             }
         ]
         // Doc: end
-        // Doc: Backfills.md
         configuration.backfills += [
             Backfill("thanks", of: Customer.self, after: "anniversary") {
                 $0.where(\.points >= 100)
@@ -42,14 +41,11 @@ struct BackfillsGuideTests {
                 try await $0.grant(10)
             }
         ]
-        // Doc: end
     }
 
     static func apologize(in hub: Hub, show: (String) -> Void) async throws {
-        // Doc: Backfills.md
         let apology = Backfill("apology", of: Customer.self) { try await $0.grant(5) }
         try await hub.run(apology) { progress in show("\(progress)") }
-        // Doc: end
     }
 
     @Test("each customer gets each bonus once")

@@ -98,7 +98,6 @@ struct SignalsGuide {
             $0.activities = [Ask.self]
             $0.dependencies[Model.self] = Model()
         } body: { cluster in
-            // Doc: Signals.md
             let room = cluster.hub[Room.self, "lobby"]
             let cursors = room.signals(named: API.cursor.name, as: Point.self)
             let ada = try await cluster.join(room, as: "ada")
@@ -110,7 +109,6 @@ struct SignalsGuide {
             let drafts = room.activityOutput(of: Ask.self, as: String.self)
             try await room.ask("Why?")
             #expect(try await drafts.first { $0.isOver }?.values == ["Why", " not?"])
-            // Doc: end
             #expect(try await room.online == [])
             let bells = room.signals(named: API.bell.name, as: String.self)
             try await room.ring()
