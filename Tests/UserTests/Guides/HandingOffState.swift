@@ -9,7 +9,7 @@ import TestSupport
 import Testing
 
 enum HandingOffStateGuide {
-    // Doc: HandingOffState.md
+    // Doc: FirstProcess.md
     actor Visits: Service {
         private var pages: [String: Int] = [:]
         private let handoff: StateHandoff<[String: Int]>
@@ -31,6 +31,21 @@ enum HandingOffStateGuide {
         }
     }
     // Doc: end
+
+    static func program(on node: Node, logger: Logger) -> ServiceGroup {
+        // Doc: FirstProcess.md
+        let visits = Visits(StateHandoff(on: node))
+        let program = ServiceGroup(
+            services: [node, visits], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger)
+        // Doc: end
+        return program
+    }
+
+    static func run(_ program: ServiceGroup) async throws {
+        // Doc: FirstProcess.md
+        try await program.run()
+        // Doc: end
+    }
 
     static func begin(_ handoff: StateHandoff<[String: Int]>) async throws -> [String: Int] {
         var pages: [String: Int] = [:]
@@ -79,11 +94,9 @@ struct HandingOffStateTests {
         let nodes = ports.map {
             Node(name: NodeName("n\($0)"), listen: .loopback($0), discovery: seeds, logger: GuideCluster.logger)
         }
-        let programs = nodes.map { node in
-            ServiceGroup(services: [node, Guide.Visits(StateHandoff(on: node))], logger: GuideCluster.logger)
-        }
+        let programs = nodes.map { Guide.program(on: $0, logger: GuideCluster.logger) }
         try await withThrowingTaskGroup(of: Void.self) { group in
-            for program in programs { group.addTask { try await program.run() } }
+            for program in programs { group.addTask { try await Guide.run(program) } }
             for node in nodes {
                 try await node.whenReady()
                 try await eventually { node.members.count == count }

@@ -32,14 +32,12 @@ enum StateHandoverGuide {
         private var total = 0
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-        // Doc: StateHandover.md
         func run() async throws {
             let connection = try await context.dependency(Devices.self).connect(to: id.child)
             defer { connection.close() }
             for try await reading in connection.readings { total += reading }
             throw Disconnected()  // the hub restarts the process
         }
-        // Doc: end
 
         func prepareHandoverState() -> Int { total }
         func alterHandoverState(_ received: Int) { total = received }

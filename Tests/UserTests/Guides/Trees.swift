@@ -9,7 +9,7 @@ import Testing
 
 enum TreesGuide {
     /// Devices that send one reading on each connection, and then keep it open.
-    final class Devices: Sendable {
+    final class Devices: FirstProcessGuide.Devices {
         let open = Mutex<[ChildID]>([])
         let broken = Mutex<ChildID?>(nil)
 
@@ -25,28 +25,7 @@ enum TreesGuide {
         }
     }
 
-    // Doc: Trees.md
-    /// Holds the connection to one device, and adds up its readings.
-    distributed actor Station: Handover {
-        struct Disconnected: Error {}
-
-        static var dependencies: [any Any.Type] { [Devices.self] }
-        private var total = 0
-
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-
-        func run() async throws {
-            let readings = try await context.dependency(Devices.self).connect(to: context.id.child)
-            for try await reading in readings { total += reading }
-            throw Disconnected()
-        }
-
-        distributed func sum() -> Int { total }
-
-        func prepareHandoverState() -> Int { total }
-        func alterHandoverState(_ received: Int) { total = received }
-    }
-    // Doc: end
+    typealias Station = FirstProcessGuide.Station
 
     // Doc: Trees.md
     distributed actor Site: HubProcess {
@@ -108,7 +87,7 @@ struct TreesGuideTests {
         let devices = TreesGuide.Devices()
         try await withTestCluster(nodes: 2) {
             $0.processes = [TreesGuide.Site.self, TreesGuide.Station.self]
-            $0.dependencies[TreesGuide.Devices.self] = devices
+            $0.dependencies[(any FirstProcessGuide.Devices).self] = devices
         } body: { cluster in
             try await TreesGuide.start(in: cluster.hub)
             try await eventually { cluster.hub.knownChildren(of: "berlin").count { $0.host != nil } == 2 }
@@ -125,7 +104,7 @@ struct TreesGuideTests {
         let devices = TreesGuide.Devices()
         try await withTestCluster(nodes: 2) {
             $0.processes = [TreesGuide.Depot.self, TreesGuide.Station.self]
-            $0.dependencies[TreesGuide.Devices.self] = devices
+            $0.dependencies[(any FirstProcessGuide.Devices).self] = devices
             $0.restarts.giveUpAfter = 2
         } body: { cluster in
             _ = try await cluster.hub.start(TreesGuide.Depot.self, id: "depot")
