@@ -7,23 +7,19 @@ enum ChoosingASetupGuide {
     typealias Invoice = KeepingStateGuide.Invoice
 
     static func games(on node: Node) throws -> Hub {
-        // Doc: WhatSurvives.md
         let hub = try Hub("games", on: node) {
             $0.processes = [Game.self]
             $0.redundancy = .replicated(2)
             $0.store = .memory
         }
-        // Doc: end
         return hub
     }
 
     static func invoices(on node: Node) throws -> Hub {
-        // Doc: WhatSurvives.md
         let hub = try Hub("invoices", on: node) {
             $0.processes = [Invoice.self]
             $0.store = .directory("/var/lib/shop")
         }
-        // Doc: end
         return hub
     }
 }

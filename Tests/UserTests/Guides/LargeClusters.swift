@@ -14,12 +14,10 @@ enum LargeClustersGuide {
     }
 
     static func hub(on node: Node) throws -> Hub {
-        // Doc: Strategies.md
         let hub = try Hub("carts", on: node) {
             $0.processes = [Cart.self]
             $0.synchronization = .gossip(fanout: 3)
         }
-        // Doc: end
         return hub
     }
 

@@ -19,11 +19,9 @@ enum UsingEtcdGuide {
     }
 
     static func authority(_ password: String) -> EtcdAuthority {
-        // Doc: OtherStores.md
         let authority = EtcdAuthority(
             ["https://etcd-1:2379", "https://etcd-2:2379", "https://etcd-3:2379"],
             tls: EtcdTLS(authority: "/etc/etcd/ca.pem"), user: EtcdUser(name: "hub", password: password))
-        // Doc: end
         return authority
     }
 }
