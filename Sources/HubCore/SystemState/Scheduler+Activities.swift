@@ -49,15 +49,6 @@ package struct ActivityTerms: Equatable, Sendable {
 /// The unsaved progress of an instance's activities, each identified by the `Receiver` of its send. An activity that is
 /// given up, or that the node cannot run, has a lane in the ``OutboxRelay`` instead of a stage.
 struct ActivityTable: Sendable {
-    enum Stage: Equatable {
-        /// It pauses after a failure. → queued
-        case pauses(until: WallTime)
-        /// It waits for a permit. → watched
-        case queued
-        /// An attempt is claimed or runs, here or on another node. → pauses
-        case watched(until: WallTime, isOverdue: Bool)
-    }
-
     /// The activities of one type that wait for a permit, oldest first.
     struct Line {
         var waiting = UrgentFirst<Receiver>()
@@ -73,7 +64,7 @@ struct ActivityTable: Sendable {
         let expires: Instant
     }
 
-    var stages: [Receiver: Stage] = [:]
+    var stages = ActivityStages()
     /// The activities that have changed since the last poll.
     var unseen: Deque<Receiver> = []
     /// When to check each activity again, by ``WallTime``. Some entries are obsolete.
@@ -186,8 +177,8 @@ extension Scheduler {
     private mutating func awaitPermit(_ send: SavedSend, at wall: WallTime) {
         let receiver = send.receiver
         let time = send.failures.retryAt
-        let stage: ActivityTable.Stage = time > wall ? .pauses(until: time) : .queued
-        guard activities.stages[receiver] != .queued, activities.stages.updateValue(stage, forKey: receiver) != stage
+        let stage: ActivityStages.Stage = time > wall ? .pauses(until: time) : .queued
+        guard activities.stages[receiver] != .queued, exchange(&activities.stages[receiver], with: stage) != stage
         else { return }
         if time > wall { return activities.due.add(receiver, at: Instant(nanoseconds: time)) }
         activities.lines[send.call.method, default: ActivityTable.Line()].waiting.append(
@@ -438,12 +429,12 @@ extension Scheduler {
         state.sends[Receiver(ChildID(key), of: hub, kind: .activity)]?.first
     }
 
-    /// When an activity needs its process awake; `nil` for at once.
-    func due(ofActivity send: SavedSend) -> WallTime? {
-        switch activities.stages[send.receiver] {
-        case .pauses(let time)?: send.abandoned == nil ? time : nil
-        case .queued?: send.abandoned == nil ? activities.lines[send.call.method]?.reminder : nil
-        case .watched?, nil: nil
-        }
+    /// When the activities need their process awake; 0 for at once, and `nil` if there are none.
+    var dueOfActivities: WallTime? {
+        if state.activityCount == 0 { return nil }
+        let (queued, paused) = (activities.stages.queuedCount, activities.stages.pauseEnds.count)
+        guard activities.unseen.isEmpty, queued + paused == state.activityCount else { return 0 }
+        let reminder = queued == 0 ? nil : activities.lines.values.lazy.map { $0.reminder ?? 0 }.min() ?? 0
+        return max(0, min(reminder ?? .max, activities.stages.pauseEnds.last ?? .max))
     }
 }

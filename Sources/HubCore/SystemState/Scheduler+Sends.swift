@@ -265,12 +265,11 @@ extension Scheduler {
 
     /// When the outbox next needs the process awake; 0 for at once, and `nil` if it is empty.
     var dueOfSends: WallTime? {
-        var due: WallTime?
-        for lane in state.sends.values {
-            guard let first = lane.first, first.abandoned == nil,
-                let time = first.isActivity ? self.due(ofActivity: first) : first.failures.retryAt, time > 0
-            else { return 0 }
-            due = min(due ?? .max, time)
+        var due = dueOfActivities
+        if state.sendCount == state.activityCount { return due }
+        for (receiver, lane) in state.sends where receiver.kind != .activity {
+            guard let first = lane.first, first.abandoned == nil, first.failures.retryAt > 0 else { return 0 }
+            due = min(due ?? .max, first.failures.retryAt)
         }
         return due
     }

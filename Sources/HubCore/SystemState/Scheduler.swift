@@ -159,6 +159,21 @@ package struct Scheduler: Sendable {
         self.settings = settings
     }
 
+    /// A scheduler in the same phase and with the same settings, whose system state is empty.
+    var emptied: Scheduler {
+        var empty = Scheduler(producer: producer, settings)
+        empty.initial = initial
+        return empty
+    }
+
+    /// Whether the timers and sends of both schedulers together are within the limits.
+    func hasRoom(forAllOf other: Scheduler) -> Bool {
+        state.timers.count + other.state.timers.count <= Limits.timers
+            && state.timerBytes + other.state.timerBytes <= Limits.timerBytes
+            && state.sendCount + other.state.sendCount <= Limits.outboxSends
+            && state.sendBytes + other.state.sendBytes <= Limits.outboxBytes
+    }
+
     mutating func apply(_ change: SystemStateChange) {
         state.apply(change)
         changes?.append(change)

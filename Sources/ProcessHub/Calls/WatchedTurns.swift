@@ -28,7 +28,7 @@ extension InstanceInfo {
     /// Reads the system state, including the uncommitted changes of the current call.
     func readSystemState<Value: Sendable>(_ body: (SystemState) -> Value) -> Value? {
         systemState?.state.withLock { state in
-            body((inOpenCall { $0.draft.preview?.state } ?? nil) ?? state.scheduler.state)
+            body(inOpenCall { $0.draft.preview(over: state.scheduler) } ?? state.scheduler.state)
         }
     }
 }

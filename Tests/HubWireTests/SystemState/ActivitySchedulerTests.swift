@@ -53,6 +53,27 @@ struct ActivitySchedulerTests {
         #expect(!scheduler.maySleep(isStored: true, at: 1) && scheduler.due == 0)
     }
 
+    @Test("a process is due when the first of its waiting activities is, and at once if one does not wait")
+    func due() throws {
+        var scheduler = try scheduler(attempts: 3)
+        claim(&scheduler, as: 2)
+        try commit(&scheduler)
+        let attempt = try #require(next(&scheduler).attempts.first)
+        _ = scheduler.heard(attempt.report(.failed("away")), in: "h", at: 1)
+        #expect(scheduler.due == 0)
+        #expect(next(&scheduler).isEmpty && scheduler.due == 1 + Self.second)
+        try scheduler.send(SavedCall("Pay", [0]), to: Receiver("other", of: "h", kind: .activity), start: nil)
+        #expect(scheduler.due == 0)
+        #expect(next(&scheduler).asks == ["Pay"])
+        scheduler.waits(for: "Pay", behind: 1_000, at: 1)
+        #expect(scheduler.due == 1 + Self.second)
+        scheduler.cancel(activity: "key", in: "h")
+        _ = next(&scheduler)
+        #expect(try #require(scheduler.due) > 1 + Self.second)
+        try scheduler.send(SavedCall("add", [0]), to: Receiver("other", of: "h", kind: "k"), start: nil)
+        #expect(scheduler.due == 0)
+    }
+
     @Test("the digest of the work follows sends, and not attempts")
     func digest() throws {
         var scheduler = try scheduler()

@@ -32,6 +32,29 @@ struct SchedulerTests {
         #expect(answers == [[0], [1], [0], [1], [0], [5], [5]])
     }
 
+    @Test("a draft shows its own timers, and counts the process's against the limit")
+    func draft() throws {
+        var (scheduler, draft) = (writer().scheduler, SchedulerDraft())
+        _ = scheduler.begin(since: nil)
+        func timer(_ name: String) -> SavedTimer { SavedTimer(name, SavedCall("m()", []), at: 1) }
+        func add(_ name: String) throws {
+            let timer = timer(name)
+            try draft.add(
+                { scheduler throws(HubError) in try scheduler.schedule(timer) }, onlyAppends: false, over: scheduler)
+        }
+        for number in 2..<Limits.timers { try scheduler.schedule(timer("\(Limits.timers * 3 - number)")) }
+        for name in ["a", "a", "b", "b"] { try add(name) }
+        #expect(throws: HubError.self) { try add("c") }
+        #expect(draft.preview(over: scheduler).timers.count == Limits.timers && scheduler.state.timers["a"] == nil)
+        try draft.apply(to: &scheduler)
+        #expect(scheduler.state.timers.count == Limits.timers)
+
+        (scheduler, draft) = (writer().scheduler, SchedulerDraft())
+        try scheduler.schedule(timer("old"))
+        try add("new")
+        #expect(draft.preview(over: scheduler).timers.keys.sorted() == ["new", "old"])
+    }
+
     @Test("a key outlasts 2,000 others, and saves stay small")
     func digests() throws {
         var (first, written, last) = (writer(), 0, nil as HandedState?)
