@@ -9,14 +9,18 @@ package struct KeptEncoding<Value: Encodable>: @unchecked Sendable {  // Immutab
     private var mask = ValueMask(for: Value.self)
     private let arrays: [String: AnyObject]
     package let bytes: [UInt8]
-    /// Whether ``ValueEncoder/ordering`` gives the same bytes, because the value has no set or dictionary.
+    /// Whether ``ValueEncoder/ordering`` is known to give the same bytes, because the value has no set or dictionary.
     package let isOrdered: Bool
 
-    fileprivate init(_ value: Value, _ bytes: [UInt8], _ reuse: ArrayReuse) {
+    /// Keeps the bytes that a value was decoded from. Encoding it anew would put its sets and dictionaries in another
+    /// order.
+    package init(_ value: Value, decodedFrom bytes: [UInt8]) { self.init(value, bytes, nil) }
+
+    fileprivate init(_ value: Value, _ bytes: [UInt8], _ reuse: ArrayReuse?) {
         self.value = [value]
         self.bytes = bytes
-        arrays = reuse.new
-        isOrdered = reuse.isOrdered
+        arrays = reuse?.new ?? [:]
+        isOrdered = reuse?.isOrdered ?? false
         self.value.withUnsafeBufferPointer { if let kept = $0.baseAddress { mask.add(kept) } }
     }
 

@@ -35,6 +35,16 @@ extension Handover {
         return bytes
     }
 
+    /// Lets snapshots repeat the stored bytes until the state changes, so that a wake has nothing to save.
+    nonisolated func keepEncoding(_ stored: FramedStateContents.Encoded, of grown: GrownValue<State>) {
+        guard let cell = id.info?.entity else { return }
+        let isCurrent =
+            cell.kind.entity?.reusesEncoding == true && stored.version == Self.stateVersion && !grown.isFilled
+            && grown.unknown.isEmpty && stored.bytes != HandedState.blankBytes
+        let last = isCurrent ? LastEncoding(kept: KeptEncoding(grown.value, decodedFrom: stored.bytes)) : nil
+        cell.state.withLock { $0.lastEncoding = last }
+    }
+
     nonisolated var lastEncoding: LastEncoding<State>? {
         id.info?.entity?.state.withLock { $0.unknown.isEmpty ? $0.lastEncoding : nil }
             .flatMap { $0 as? LastEncoding<State> }

@@ -280,6 +280,7 @@ extension Handover {
         } catch {
             throw UnreadableState(of: kind, error)
         }
+        if let stored = contents.state, let grown { process.keepEncoding(stored, of: grown) }
         let state = grown?.value
         if state != nil || !contents.changes.isEmpty {
             let unchanged = contents.isUnchanged ? state.map { process.separate($0) as any Sendable } : nil

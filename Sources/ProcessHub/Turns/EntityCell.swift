@@ -69,7 +69,7 @@ final class EntityCell: Sendable {
         var watchedTime = Duration.zero
         /// A change between calls was undone, and no call has failed for it yet.
         var hasUnreportedUndo = false
-        /// A `LastEncoding` of its state, if that is large.
+        /// A `LastEncoding` of its state, if that is large or has not changed since it was loaded.
         var lastEncoding: (any Sendable)?
         var unknown = UnknownProperties()
         /// No snapshot has found a change, in the whole life of the entity.

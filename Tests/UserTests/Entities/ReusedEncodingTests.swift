@@ -36,7 +36,44 @@ private distributed actor StampBook: Entity {
     distributed func times() -> [Int] { state.stamps.map(\.time) }
 }
 
+private distributed actor Roster: Entity {
+    struct State: Codable { var scores: [String: Int] = [:], names: Set<String> = [] }
+    var state = State()
+
+    distributed func add(_ names: [String]) {
+        state.names.formUnion(names)
+        for name in names { state.scores[name] = name.count }
+    }
+    distributed func count() -> Int { state.names.count + state.scores.count }
+}
+
 @Suite struct ReusedEncodingTests {
+    @Test(
+        "a wake leaves the bytes of a dictionary and a set as they are, and a change after it is saved",
+        arguments: [10, 500])
+    func wake(size: Int) async throws {
+        let store = RecordingStore()
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [Roster.self]
+            $0.store = store
+        } body: { cluster in
+            /// The names in the order in which they are stored.
+            func stored() -> [ArraySlice<UInt8>] {
+                let bytes = store.states(of: cluster.hub.id, after: nil, limit: 1).flatMap(\.value)
+                return bytes.split(separator: "name ".utf8).dropFirst().map { $0.prefix { $0 != UInt8(ascii: ".") } }
+            }
+            try await cluster.hub[Roster.self, "a"].add((0..<size).map { "name \($0)." })
+            try await cluster.restartAll()
+            let before = stored()
+            #expect(try await cluster.hub[Roster.self, "a"].count() == 2 * size)
+            try await cluster.settle()
+            #expect(stored() == before && before.count == 2 * size)
+            try await cluster.hub[Roster.self, "a"].add(["other"])
+            try await cluster.restartAll(crashing: true)
+            #expect(try await cluster.hub[Roster.self, "a"].count() == 2 * size + 2)
+        }
+    }
+
     @Test("an encoding that reads the time is saved anew, and one whose order varies fails no call")
     func impure() async throws {
         try await withTestCluster(store: .shared, configure: { $0.processes = [StampBook.self] }) { cluster in
