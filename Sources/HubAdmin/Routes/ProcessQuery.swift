@@ -8,7 +8,7 @@ struct ProcessQuery: Hashable, Sendable {
     var kind: String?
     var node: NodeName?
     var tag: String?
-    var search: String?
+    var search: TextSearch?
     var state: ProcessState?
     var limit = AdminLimits.pageLength
     /// The last id of the page before.
@@ -23,7 +23,7 @@ struct ProcessQuery: Hashable, Sendable {
         kind = request["kind"]
         node = request["node"].map { NodeName($0) }
         tag = request["tag"]
-        search = request["search"]?.lowercased()
+        search = request["search"].map(TextSearch.init)
         after = request["after"].map { ChildID($0) }
         if let text = request["state"] {
             guard let known = ProcessState(rawValue: text) else {
@@ -60,7 +60,7 @@ struct ProcessQuery: Hashable, Sendable {
             guard tag == nil, state ?? .running == .running else { continue }
             var query = UnregisteredQuery()
             query.kind = kind
-            query.search = search
+            query.search = search?.text
             query.after = after
             query.limit = limit + 1
             let others = await hub.unregistered(query, on: node)
@@ -99,10 +99,7 @@ struct ProcessQuery: Hashable, Sendable {
         if let kind, entry.kind.rawValue != kind, entry.kind.rawValue.lowercased() != kind.lowercased() { return false }
         if let node, !entry.hosts.contains(where: { $0.node == node }) { return false }
         if let state, ProcessState(entry) != state { return false }
-        guard let search else { return true }
-        return entry.id.rawValue.lowercased().contains(search)
-            || entry.tags.contains { $0.lowercased().contains(search) }
-            || entry.metadata.contains { "\($0.key)=\($0.value.words)".lowercased().contains(search) }
+        return search?.matches(entry.id, entry.tags, entry.metadata) ?? true
     }
 
     /// Pages by id. Processes of different hubs with the same id stay on one page, which may then exceed the limit.
@@ -113,6 +110,17 @@ struct ProcessQuery: Hashable, Sendable {
         return ProcessesAnswer(
             processes: rest[..<end].map { ShownProcess($0.0, in: $0.1) },
             next: end < rest.count ? rest[end - 1].0.id.rawValue : nil, total: total)
+    }
+}
+
+extension TextSearch {
+    /// An item of metadata counts as the text `key=value`.
+    func matches(_ id: ChildID, _ tags: Set<String>, _ metadata: [String: MetadataValue]) -> Bool {
+        if matches(id.rawValue) || tags.contains(where: matches) { return true }
+        let spansBoth = text.utf8.contains(UInt8(ascii: "="))
+        return metadata.contains { key, value in
+            spansBoth ? matches("\(key)=\(value.words)") : matches(key) || matches(value.words)
+        }
     }
 }
 

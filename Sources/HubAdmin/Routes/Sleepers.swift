@@ -70,8 +70,6 @@ extension ProcessQuery {
     private func matches(_ child: Child) -> Bool {
         if let kind, child.kind.rawValue.lowercased() != kind.lowercased() { return false }
         if let tag, !child.tags.contains(tag) { return false }
-        guard let search else { return true }
-        let texts = [child.id.rawValue] + child.tags + child.metadata.map { "\($0.key)=\($0.value.words)" }
-        return texts.contains { $0.lowercased().contains(search) }
+        return search?.matches(child.id, child.tags, child.metadata) ?? true
     }
 }

@@ -3,7 +3,7 @@
 internal import HubCore
 
 /// One shard of the ``ReadTable``, which says where each process runs. It keeps compact rows in an array, with an
-/// open-addressed hash index and an index by tag.
+/// open-addressed hash index and indexes by tag and by metadata.
 ///
 /// A dictionary of such rows would hold two to three times the memory and copy all of it when it grows.
 ///
@@ -109,6 +109,8 @@ struct ReadRows {
     private var free: [UInt32] = []
     private var more: [UInt32: More] = [:]
     private var tagged: [TagKey: Set<UInt32>] = [:]
+    /// The rows with an item of metadata, by ``hash(of:)``. Items can share a hash, so a lookup checks each row.
+    private var described: [Int: Set<UInt32>] = [:]
     private var kinds = NameNumbers<ProcessKind>()
     private var hubs = NameNumbers<HubID>()
     private var nodes = NameNumbers<NodeName>()
@@ -210,6 +212,13 @@ extension ReadRows {
         }
     }
 
+    func listUnregistered(_ hub: HubID, into entries: inout [RegistryEntry]) {
+        guard let hub = hubs.number(of: hub) else { return }
+        for slot in rows.indices where rows[slot].isUnregistered && rows[slot].hub == hub {
+            if let entry = registryEntry(UInt32(slot)) { entries.append(entry) }
+        }
+    }
+
     /// Counts a hub's running and failing children. It reads only each row's node and kind, plus the few entries in
     /// `more`.
     func tally(_ hub: HubID, into counts: inout ChildCounts) {
@@ -242,15 +251,29 @@ extension ReadRows {
         }
     }
 
-    func list(_ hub: HubID, with metadata: [String: MetadataValue], into entries: inout [RegistryEntry]) {
-        guard let hub = hubs.number(of: hub) else { return }
-        for (slot, more) in more where rows[Int(slot)].hub == hub {
-            guard metadata.allSatisfy({ more.about.metadata[$0.key] == $0.value }), let entry = registryEntry(slot)
-            else {
+    /// - Parameter hashes: those of the items in `metadata`.
+    func list(
+        _ hub: HubID, with metadata: [String: MetadataValue], _ hashes: [Int], into entries: inout [RegistryEntry]
+    ) {
+        var fewest: Set<UInt32>?
+        for hash in hashes {
+            guard let slots = described[hash] else { return }
+            if slots.count < fewest?.count ?? .max { fewest = slots }
+        }
+        let hub = hubs.number(of: hub)
+        for slot in fewest ?? [] where rows[Int(slot)].hub == hub {
+            guard let entry = registryEntry(slot), metadata.allSatisfy({ entry.metadata[$0.key] == $0.value }) else {
                 continue
             }
             entries.append(entry)
         }
+    }
+
+    static func hash(of item: (key: String, value: MetadataValue)) -> Int {
+        var hasher = Hasher()
+        hasher.combine(item.key)
+        hasher.combine(item.value)
+        return hasher.finalize()
     }
 }
 
@@ -322,7 +345,7 @@ extension ReadRows {
         if !rows[Int(slot)].isDesired { remove(slot) }
     }
 
-    /// Stores a row's rarely used fields, and updates the tag index and the local instance.
+    /// Stores a row's rarely used fields, and updates the indexes and the local instance.
     private mutating func keep(_ about: About, others: [Route], of slot: UInt32) {
         if !rows[Int(slot)].hasMore, others.isEmpty, about.metadata.isEmpty, about.tags.isEmpty, about.failures == 0,
             about.parent == nil
@@ -337,6 +360,13 @@ extension ReadRows {
         if old?.about.tags ?? [] != about.tags {
             for tag in old?.about.tags ?? [] { untag(slot, TagKey(hub: hub, tag: tag)) }
             for tag in about.tags { tagged[TagKey(hub: hub, tag: tag), default: []].insert(slot) }
+        }
+        if old?.about.metadata ?? [:] != about.metadata {
+            for hash in (old?.about.metadata ?? [:]).map(Self.hash(of:)) {
+                described[hash]?.remove(slot)
+                if described[hash]?.isEmpty == true { described[hash] = nil }
+            }
+            for item in about.metadata { described[Self.hash(of: item), default: []].insert(slot) }
         }
         if old?.about.parent != about.parent {
             func key(_ parent: ChildID) -> TagKey { TagKey(hub: hub, tag: parent.rawValue, isParent: true) }

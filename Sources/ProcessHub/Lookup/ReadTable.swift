@@ -86,6 +86,12 @@ extension ReadTable {
         return all
     }
 
+    func unregisteredEntries(of hub: HubID, inPart part: Int) -> [RegistryEntry] {
+        var all: [RegistryEntry] = []
+        shards[part % shards.count].rows.withLock { $0.listUnregistered(hub, into: &all) }
+        return all
+    }
+
     /// The entries of up to `count` children that are down after a failure.
     func failing(of hub: HubID, atMost count: Int) -> [RegistryEntry] {
         var all: [RegistryEntry] = []
@@ -110,7 +116,8 @@ extension ReadTable {
 
     func registryEntries(of hub: HubID, with metadata: [String: MetadataValue]) -> [RegistryEntry] {
         var all: [RegistryEntry] = []
-        for shard in shards { shard.rows.withLock { $0.list(hub, with: metadata, into: &all) } }
+        let hashes = metadata.map(ReadRows.hash(of:))
+        for shard in shards { shard.rows.withLock { $0.list(hub, with: metadata, hashes, into: &all) } }
         return all
     }
 

@@ -34,12 +34,12 @@ package struct UnregisteredQuery: Codable, Sendable {
     func page(of hub: HubID, in table: ReadTable) -> Page {
         var page = Page()
         let limit = min(max(limit, 1), Self.longestPage)
-        let kind = kind?.lowercased()
+        let (kind, search) = (kind?.lowercased(), search.map(TextSearch.init))
         func add(_ entries: [RegistryEntry]) {
             let last = page.rows.count == limit ? page.rows.last?.id : nil
             for entry in entries where entry.isUnregistered {
                 if let kind, entry.kind.rawValue.lowercased() != kind { continue }
-                if let search, !entry.id.rawValue.lowercased().contains(search) { continue }
+                if let search, !search.matches(entry.id.rawValue) { continue }
                 page.total += 1
                 // Skip ids of earlier pages, and ids beyond the end of a page that is already full.
                 if entry.id <= after ?? "" || entry.id > last ?? entry.id { continue }
@@ -50,7 +50,7 @@ package struct UnregisteredQuery: Codable, Sendable {
         if let ids {
             add(ids.compactMap { table.registryEntry(ProcessID(hub: hub, child: $0)) })
         } else {
-            for part in 0..<table.partCount { add(table.registryEntries(of: hub, inPart: part)) }
+            for part in 0..<table.partCount { add(table.unregisteredEntries(of: hub, inPart: part)) }
         }
         return page
     }

@@ -42,6 +42,22 @@ struct ReadTableTests {
         #expect(table[id("other")]?.route == route("stays", 1))
     }
 
+    @Test("a lookup by metadata follows changes, and needs every item")
+    func metadata() {
+        let table = ReadTable()
+        func found(_ items: [String: MetadataValue]) -> Set<ChildID> {
+            Set(table.registryEntries(of: "h", with: items).map(\.id))
+        }
+        table.publish(desired(metadata: ["team": 1, "zone": "eu"]), of: id("a"))
+        table.publish(desired(metadata: ["team": 2, "zone": "eu"]), of: id("b"))
+        table.publish(desired(metadata: ["team": 1]), of: id("a", hub: "other"))
+        #expect(found(["zone": "eu"]) == ["a", "b"] && found(["zone": "eu", "team": 1]) == ["a"])
+        #expect(found(["team": 1.0]).isEmpty && found(["zone": "eu", "team": 3]).isEmpty)
+        table.publish(desired(metadata: ["team": 2]), of: id("a"))
+        table.publish(desired(), of: id("b"))
+        #expect(found(["team": 2]) == ["a"] && found(["team": 1]).isEmpty && found(["zone": "eu"]).isEmpty)
+    }
+
     @Test("children are counted by node and kind, each copy on its own, and those that fail")
     func counts() {
         let table = ReadTable()
