@@ -55,6 +55,12 @@ extension FaultyStore: Committing where Base: Committing {
     func commit(_ groups: [[StoredRecord]]) async throws -> [Bool] { try await reached().commit(groups) }
 }
 
+extension FaultyStore: ChangeListing where Base: ChangeListing {
+    func changes(of hub: HubID, after mark: ChangeLog.Mark?, limit: Int) async throws -> ChangeLog.Page {
+        try await reached().changes(of: hub, after: mark, limit: limit)
+    }
+}
+
 extension FaultyStore: FieldIndexing where Base: FieldIndexing {
     func search(_ searches: [IndexSearch], listing prefixes: [[UInt8]], in hub: HubID) async throws -> IndexAnswer {
         try await reached().search(searches, listing: prefixes, in: hub)

@@ -59,7 +59,7 @@ extension TestCluster {
 
 final class TestStores: Sendable {
     private struct State {
-        var own: [NodeName: MemoryStore] = [:]
+        var own: [NodeName: OwnStore] = [:]
         var usual = TestStore.Condition.working
         var conditions: [NodeName: TestStore.Condition] = [:]
     }
@@ -74,9 +74,9 @@ final class TestStores: Sendable {
         guard let isShared = kind.isShared else { return nil }
         if isShared { return SharedStore(records: shared) }
         return state.withLock { state in
-            let records = state.own[node] ?? MemoryStore()
-            state.own[node] = records
-            return OwnStore(records: records)
+            let store = state.own[node] ?? OwnStore()
+            state.own[node] = store
+            return store
         }
     }
 
@@ -94,10 +94,30 @@ final class TestStores: Sendable {
     }
 }
 
-private struct OwnStore: StoreInMemory {
-    let records: MemoryStore
+/// A node's own store. It lists its changes as a directory does, so that queries take the same code path.
+private final class OwnStore: StoreInMemory, ChangeListing {
+    let records = MemoryStore()
+    private let log = Mutex(ChangeLog())
 
     var isShared: Bool { false }
+
+    func write(_ new: [StoredRecord]) -> Set<StoredRecord.Key> {
+        defer { note(new) }
+        return records.write(new)
+    }
+
+    func delete(_ old: [StoredRecord]) async -> Bool {
+        defer { note(old) }
+        return await records.delete(old)
+    }
+
+    private func note(_ changed: [StoredRecord]) {
+        log.withLock { log in for record in changed { log.add(record.key) } }
+    }
+
+    func changes(of hub: HubID, after mark: ChangeLog.Mark?, limit: Int) -> ChangeLog.Page {
+        log.withLock { $0.changes(of: hub, after: mark, limit: limit) }
+    }
 }
 
 /// A shared store that can return records from a write, as PostgreSQL does, so that hubs take the same code path.

@@ -39,6 +39,8 @@ extension Limits {
     package static let queryDeadline: Duration = .seconds(15)
     /// The states that one query may read because no index has their fields.
     package static let scannedEntities = 10_000
+    /// How many entities of a kind a ``FieldCache`` holds.
+    package static let cachedEntities = 500_000
     /// The states that a query or a backfill reads at once.
     package static let scanBatch = 250
     /// The instances that a query without a store asks at once.

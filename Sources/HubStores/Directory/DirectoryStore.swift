@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
+internal import Synchronization
 
 #if canImport(Glibc)
     internal import Glibc
@@ -108,6 +109,12 @@ public final class DirectoryStore: HubStore {
 extension DirectoryStore: Committing {
     package func commit(_ groups: [[StoredRecord]]) async throws -> [Bool] {
         try await perform(groups.map(RecordFiles.Change.init(group:))).map(\.isEmpty)
+    }
+}
+
+extension DirectoryStore: ChangeListing {
+    package func changes(of hub: HubID, after mark: ChangeLog.Mark?, limit: Int) async throws -> ChangeLog.Page {
+        try await worker.read { $0.changeLog.withLock { $0.changes(of: hub, after: mark, limit: limit) } }
     }
 }
 

@@ -74,6 +74,7 @@ package final class RecordFiles: Sendable {
     let contents: Mutex<Contents>
     /// The open journal. Its lock is held during a whole write, including the flush.
     let journal = Mutex<Journal?>(nil)
+    let changeLog = Mutex(ChangeLog())
 
     /// - Parameter isNew: whether to create a missing directory.
     /// - Throws: also if a later version of ProcessHub wrote the files, which are then left unchanged.
@@ -114,6 +115,9 @@ package final class RecordFiles: Sendable {
                     try journal.flush()
                     if flushed == 0 { try folder.flush() }
                     show(batch, in: journal.file, bytes: journal.flushed - flushed)
+                    changeLog.withLock { log in
+                        for request in requests { for record in request.records { log.add(record.key) } }
+                    }
                 }
                 if journal.flushed > 0 { open = journal } else { journal.giveUp() }
                 return refused

@@ -58,6 +58,10 @@ struct StoreInquiry: Sendable {
         case tagged = 84
         /// What the member's registry says about these children and a tag. See ``TagCensus/Entry``.
         case tagEntries
+        /// A page of the ids whose states have changed in the member's directory.
+        case changes = 88
+        /// The whole states of the given ids.
+        case states
         /// The successful answer to any request. Its rows depend on the request's topic.
         case answer = 128
         /// The request has failed. The value of the only row is the reason.

@@ -13,6 +13,8 @@ final class ProcessListing: HubPart {
     let inquiries: StoreInquiries
     /// How many listings have begun, and the cached ids for the next pages of the last one.
     private let state = Mutex<(listings: Int, listedAhead: ListedAhead?)>((0, nil))
+    /// By the type of their entities.
+    let directoryIndexes = Mutex<[ObjectIdentifier: DirectoryIndex]>([:])
 
     init(_ parts: HubParts, _ inquiries: StoreInquiries) { (self.parts, self.inquiries) = (parts, inquiries) }
 

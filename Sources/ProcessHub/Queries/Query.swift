@@ -9,7 +9,7 @@ internal import HubCore
 /// | Code | If |
 /// |---|---|
 /// | `invalidConfiguration` | A key path is no field, the field does not suit its use, a list of values is too long, or the limit or cursor is wrong |
-/// | `tooLarge` | It has no limit, and more than 10 000 matches or 64 MiB of them. Or it would read more than 10 000 states, because no index can decide it. Or a sum overflows, or a count has over 1 000 groups |
+/// | `tooLarge` | It has no limit, and more than 10 000 matches or 64 MiB of them. Or it would read more than 10 000 states, because no index can decide it, or directories have over 500 000 entities of the kind. Or a sum overflows, or a count has over 1 000 groups |
 /// | `overloaded` | More than 10 000 entities lack one of its fields. Try again when the hub has filled it in |
 /// | `undecodableResult` | A state cannot be read. See ``allowingGaps()`` |
 /// | `notStored`, `deadlineExceeded` | The store or a member does not answer |

@@ -4,6 +4,7 @@ internal import HubCore
 internal import HubStores
 internal import HubWire
 internal import Logging
+internal import Synchronization
 
 /// One execution of a query. `QueryMachine` filters, sorts, pages and counts; this type does the I/O that feeds it.
 ///
@@ -15,6 +16,8 @@ internal import Logging
 /// 2. One statement returns the matches and the *gaps*: states that were saved without the queried fields, or with
 ///    another `stateVersion`.
 /// 3. The gaps are read and decoded as in a scan, and so are matches that the index alone cannot decide.
+///
+/// On directories, `searchDirectories()` takes the fields from a ``DirectoryIndex`` in memory.
 ///
 /// ``FieldFiller`` backfills the gaps in the background. A query for some fields gets their entries in step 2,
 /// and reads only the states for which those are not exact (`FieldSelection`).
@@ -162,7 +165,7 @@ struct QueryRun<E: Entity>: Sendable {
         try await runtime.whenInformed()
         if runtime.storage == nil {
             try await scanInstances()
-        } else if try await !search() {
+        } else if try await !search(), try await !searchDirectories() {
             try await scanStore()
         }
         let page = machine.page
@@ -191,7 +194,7 @@ struct QueryRun<E: Entity>: Sendable {
         let ids = matches.map { QueryMachine<FoundState>.child(at: $0.place) }
         let unread = zip(ids, matches).filter { if case .stored([]) = $1.payload { wantsStates } else { false } }
         // Read the states that the caller wants and the search did not return.
-        let records = unread.isEmpty ? [] : try await runtime.ownStorage.storedStates(of: unread.map(\.0))
+        let records = unread.isEmpty ? [] : try await runtime.listing.storedStates(of: unread.map(\.0))
         let late = Dictionary(grouping: records, by: \.child)
         var places: [[UInt8]] = []
         for (id, match) in zip(ids, matches) {
@@ -489,11 +492,29 @@ extension QueryRun {
             let isWhole = !StoredForm.mayHaveChunks(value) || (try? StoredForm.copy(from: value).runs.isEmpty) == true
             machine.found(at: place, .stored(isWhole ? value : []))
         }
-        unread = Set(unread).sorted()
-        for first in stride(from: 0, to: unread.count, by: Limits.scanBatch) {
-            let ids = Array(unread[first...].prefix(Limits.scanBatch))
-            for state in try await runtime.ownStorage.storedStates(of: ids) { try await read(state.child, in: [state]) }
+        try await read(Set(unread).sorted())
+        return true
+    }
+
+    private mutating func read(_ ids: [ChildID]) async throws {
+        for first in stride(from: 0, to: ids.count, by: Limits.scanBatch) {
+            let some = Array(ids[first...].prefix(Limits.scanBatch))
+            let states = Dictionary(grouping: try await runtime.listing.storedStates(of: some), by: \.child)
+            for id in some { try await read(id, in: states[id] ?? []) }
         }
+    }
+
+    /// - Returns: `false` if the states are not in directories, or if a scan reads less.
+    private mutating func searchDirectories() async throws -> Bool {
+        guard runtime.storage?.store is any ChangeListing, !machine.terms.isPlain else { return false }
+        let index = runtime.listing.directoryIndexes.withLock { [fields = machine.fields] all in
+            let index = all[ObjectIdentifier(E.self)] ?? DirectoryIndex(of: fields)
+            all[ObjectIdentifier(E.self)] = index
+            return index
+        }
+        guard let found = try await index.feed(machine, .stored([]), reader, runtime.listing) else { return false }
+        machine = found.machine
+        try await read(found.unread)
         return true
     }
 

@@ -42,6 +42,8 @@ extension HubRuntime {
         case .find:
             let (heads, _, undecodable) = try await ownStorage.heads(of: ids)
             return try heads.map { try StoredState($0.key, $0.value.copy.head) } + undecodable
+        case .changes: return try await listing.answer(changesAfter: question.states)
+        case .states: return try await listing.answer(statesOf: ids)
         case .live: if let id = ids.first { return try await liveState(of: id) }
         case .save:
             for state in question.states {

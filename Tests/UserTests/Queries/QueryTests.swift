@@ -5,6 +5,7 @@ import Foundation
 import HubPostgres
 import HubTesting
 import ProcessHub
+import Synchronization
 import TestPostgres
 import TestSupport
 import Testing
@@ -19,6 +20,22 @@ private distributed actor Tally: Entity, Journaled {
     distributed func countOthers() async throws -> Int {
         try await context.hub.query(Tally.self).deadline(.milliseconds(200)).count()
     }
+}
+
+private distributed actor Counted: Entity {
+    struct State: Codable {
+        static let reads = Atomic(0)
+        var number = 0
+        var parity: Int {
+            Self.reads.add(1, ordering: .relaxed)
+            return number % 2
+        }
+    }
+
+    static var fields: [Field<State>] { [Field("number", \.number), Field("parity", \.parity)] }
+    var state = State()
+
+    distributed func set(_ number: Int) { state.number = number }
 }
 
 private distributed actor Misnamed: Entity {
@@ -39,12 +56,14 @@ struct QueryTests {
     /// Changes entities through one node, and asks through another.
     ///
     /// - Parameter meddle: runs between the changes and the queries of each round.
-    private func compare(in cluster: TestCluster, queries: Int, meddle: (Int) async throws -> Void = { _ in })
+    private func compare(
+        in cluster: TestCluster, queries: Int, rounds: Int = Self.rounds, meddle: (Int) async throws -> Void = { _ in }
+    )
         async throws
     {
         var (chance, model) = (Dice(state: UInt64(Self.rounds)), [String: Sample]())
         let keys = ["", " ", "a b:c", "🦀", "'", "\u{10FFFF}"] + (0..<min(8 * Self.rounds, 100)).map(String.init)
-        for round in 0..<Self.rounds {
+        for round in 0..<rounds {
             for key in keys where Bool.random(using: &chance) {
                 let (entity, sample) = (cluster.hub[Sampled.self, key], Sample(by: &chance))
                 switch Int.random(in: 0..<10, using: &chance) {
@@ -116,6 +135,38 @@ struct QueryTests {
             $0.processes = [Sampled.self]
         } body: {
             try await compare(in: $0, queries: 6)
+        }
+    }
+
+    @Test("on directories they do after nodes have crashed, joined and left", .needs(.fullRun))
+    func changingMembers() async throws {
+        try await withTestCluster(nodes: 3, store: .perNode, configure: { $0.processes = [Sampled.self] }) { cluster in
+            try await compare(in: cluster, queries: 6, rounds: 4) { round in
+                if round == 1 { try await cluster.crash("b") }
+                if round == 2 { try await cluster.restart("b") }
+                try await cluster.settle()
+            }
+        }
+    }
+
+    @Test("on a directory, a later query decodes only the states that have changed, and its page")
+    func directory() async throws {
+        let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [Counted.self]
+            $0.store = .directory("\(path)/\(UUID())")
+        } body: { cluster in
+            for number in 1...40 { try await cluster.hub[Counted.self, "\(number)"].set(number) }
+            let query = try cluster.hub(on: "a").query(Counted.self).where(\.parity == 0).sorted(
+                by: \.number, .descending)
+            #expect(try await query.count() == 20)
+            try await cluster.hub[Counted.self, "1"].set(100)
+            try await cluster.hub.stop("Counted:40")
+            try await cluster.settle()
+            let before = Counted.State.reads.load(ordering: .relaxed)
+            #expect(try await query.limit(2).states().items.map(\.key) == ["1", "38"])
+            #expect(Counted.State.reads.load(ordering: .relaxed) - before == 3)
         }
     }
 
