@@ -55,6 +55,8 @@ extension HubStorage {
     /// Deletes the chunks that are older than the child's stored state and not part of it. The node that wrote them
     /// does that too, but later, and not if it crashes.
     func deleteUnusedChunks(of child: ChildID) async throws {
+        let prefix = JournalRun.start(of: child)
+        guard try await probes.hasRecords(of: StoredForm.chunks(of: hub), startingWith: prefix) else { return }
         let state = try await reader.read([key(.state(child))]).first
         let head = try state.flatMap { try self.head(in: $0) }
         guard head != nil || state?.value.isEmpty != false else {
@@ -63,7 +65,6 @@ extension HubStorage {
         // Without a state, only chunks go that are too old to belong to a first save in flight.
         let version = state?.version ?? JournalRun.strayVersion(at: Clock.wallMilliseconds())
         let used = Set(head?.chunks(of: child) ?? [])
-        let prefix = JournalRun.start(of: child)
         var last = ChildID(prefix)
         while let page = try await page(of: StoredForm.chunks(of: hub), after: last, limit: Limits.sweptChunks) {
             let own = page.filter { $0.key.child.rawValue.utf8.starts(with: prefix.utf8) }

@@ -27,6 +27,7 @@ final class HubStorage: Sendable {
     let store: any HubStore
     let reader: StoreReader
     let writer: StoreWriter
+    let probes: PrefixProbes
     private let logger: Logger
     let calls: CallDriver
     /// Whether requests wait for ``proceed()``.
@@ -48,6 +49,7 @@ final class HubStorage: Sendable {
         self.calls = calls
         writer = StoreWriter(store, of: hub, calls, logger)
         reader = StoreReader(store, calls.deadlines) { [writer] in writer.tell($0) }
+        probes = PrefixProbes(reader)
     }
 
     /// Every node reads what the others wrote.

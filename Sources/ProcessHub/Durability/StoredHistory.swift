@@ -165,8 +165,13 @@ struct StoredHistory: Sendable {
         if raisesFence, let fence = HistoryErasure.fence(of: child, stored: try await stored()) {
             _ = try await storage.reader.inTime { try await storage.store.write([storage.writer.record(fence)]) }
         }
-        let summary = try await page(of: SegmentID.summaries(of: child), limit: 1).first?.value
-        let entry = try await page(of: SegmentID.entries(of: child), limit: 1).first?.value
+        func first(_ prefix: String) async throws -> [UInt8]? {
+            guard try await storage.probes.hasRecords(of: hub, startingWith: prefix) else { return nil }
+            return try await page(of: prefix, limit: 1).first?.value
+        }
+        let (summary, entry) = (
+            try await first(SegmentID.summaries(of: child)), try await first(SegmentID.entries(of: child))
+        )
         if summary == nil, entry == nil { return }
         let newest = HistoryErasure.newestSegment(of: child, summary: summary, entry: entry, stored: try await stored())
         if let newest { try await delete(from: newest) }

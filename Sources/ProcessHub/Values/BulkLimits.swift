@@ -6,14 +6,17 @@ package enum BulkLimits {
     package static let batch = (lines: 500, bytes: 1 << 20)
     /// The lines of an export's first step, when the size of the states is not known yet.
     static let firstLines = 8
+    /// An export lets other tasks run after so many bytes of lines.
+    static let bytesBetweenYields = 8 << 10
     /// The longest line of an import. JSON can be several times as large as the state that it describes.
     static let lineBytes = 8 << 20
     /// How many bad lines or entities an error names.
     static let namedFaults = 20
     /// How many entities one step of an erasure records and erases.
     static let erasedPage = 200
-    /// How many entities are imported or erased at a time. Other calls wait behind no more than these.
-    static let concurrency = (imports: 8, erasures: 16)
+    /// How many entities are imported or erased at a time. They share the store's statements, and other calls wait
+    /// behind no more than these.
+    static let concurrency = (imports: 128, erasures: 64)
     /// How long the work on one entity is repeated while the cluster is overloaded or loses a node.
     static let patience: Duration = .seconds(30)
     /// How long one step of an erasure waits for the sends and activities of its entities.
