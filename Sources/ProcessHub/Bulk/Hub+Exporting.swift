@@ -30,7 +30,12 @@ extension Hub {
         var page = BulkPage(next: found.next)
         var failures = found.gaps.map { BulkFailure($0.id, $0.error) }
         var (lines, details, large) = ("", BulkDetails(), [String]())
+        var nextYield = 0
         for case (let key, let contents?) in found.items {
+            if lines.utf8.count >= nextYield {
+                nextYield = lines.utf8.count + BulkLimits.bytesBetweenYields
+                await Task.yield()
+            }
             let id = ChildID(entity: key, of: reader.table.set.kind)
             let own = rest.byEntity.withLock { $0[id] }
             do {
@@ -40,16 +45,19 @@ extension Hub {
                 }
                 let state = try exactJSON(of: contents.state)
                 let version = StateJSON.literal("\(E.stateVersion)")
-                lines += StateJSON.object(["key": .string(key), "state": state, "stateVersion": version]).text + "\n"
+                let line = StateJSON.object(["key": .string(key), "state": state, "stateVersion": version]).text
+                lines += line
+                lines += "\n"
                 page.count += 1
                 details = details + (own?.work ?? BulkDetails())
+                // No value is stored with many times the bytes of its JSON.
+                guard 16 * line.utf8.count > StateImport.stateBytes else { continue }
                 let bytes = try runtime.calls.stateCodec.encode(contents.state)
                 if (try? StateImport(bytes, stateVersion: E.stateVersion)) == nil { large.append(id.rawValue) }
             } catch {
                 let why = "\(id) cannot be exported: \((error as? HubError)?.message ?? "\(error)")"
                 failures.append(BulkFailure(id, HubError(.unencodableResult, why, outcome: .notExecuted)))
             }
-            await Task.yield()
         }
         (page.lines, page.details, page.ids, page.failures) = (lines, details, large, failures)
         return page

@@ -24,13 +24,15 @@ extension StateJSON {
             positiveInfinity: "Infinity", negativeInfinity: "-Infinity", nan: "NaN")
         decoder.dateDecodingStrategy = .custom { decoder in
             let value = try decoder.singleValueContainer()
-            if let seconds = try? value.decode([String: Double].self)[Date.secondsKey] {
+            if (try? value.decode(String.self)) == nil,
+                let seconds = try? value.decode([String: Double].self)[Date.secondsKey]
+            {
                 return Date(timeIntervalSinceReferenceDate: seconds)
             }
             return try DateText.date(in: value)
         }
         do {
-            return try decoder.decode(Value.self, from: Data(text.utf8))
+            return try decoder.decode(Value.self, from: Data(bytes(indent: nil)))
         } catch DecodingError.dataCorrupted(let context) where context.codingPath.isEmpty {
             // Foundation reports 1.5 for an Int as malformed JSON, without a coding path.
             let number = "a number does not fit its type, such as a fraction or too large a number"
@@ -83,11 +85,11 @@ extension Date {
 /// A collection that may encode itself as a list in any order.
 private protocol Unordered {
     /// How many values of that list belong to one element.
-    var valuesPerElement: Int { get }
+    static var valuesPerElement: Int { get }
 }
 
-extension Set: Unordered { fileprivate var valuesPerElement: Int { 1 } }
-extension Dictionary: Unordered { fileprivate var valuesPerElement: Int { 2 } }
+extension Set: Unordered { fileprivate static var valuesPerElement: Int { 1 } }
+extension Dictionary: Unordered { fileprivate static var valuesPerElement: Int { 2 } }
 
 private final class TreeEncoder: Encoder, SingleValueEncodingContainer {
     private let depth: Int
@@ -110,36 +112,43 @@ private final class TreeEncoder: Encoder, SingleValueEncodingContainer {
         guard StateJSON.allows(depth: depth) else {
             throw HubError(.tooLarge, "the state is nested deeper than \(StackFloor.jsonDepth)", outcome: .notExecuted)
         }
-        whole = Self.leaf(value)
+        whole = Self.leaves[ObjectIdentifier(Value.self)]?(value)
         if whole != nil { return }
         try value.encode(to: self)
-        guard let width = (value as? any Unordered)?.valuesPerElement, let values = elements?.map(\.json) else {
+        guard elements != nil, let width = (Value.self as? any Unordered.Type)?.valuesPerElement,
+            let values = elements?.map(\.json)
+        else {
             return
         }
         let starts = stride(from: 0, to: values.count, by: width).map { (values[$0].text, $0) }
         whole = .array(starts.sorted { $0.0 < $1.0 }.flatMap { values[$0.1...].prefix(width) })
     }
 
-    /// The types that `JSONDecoder` reads itself.
-    private static func leaf(_ value: Any) -> StateJSON? {
-        switch value {
-        case let text as String: .string(text)
-        case let flag as Bool: .literal("\(flag)")
-        case let number as Double: StateJSON(number: number)
-        case let number as Float: StateJSON(number: number)
-        case let number as any BinaryInteger where integers.contains { $0 == type(of: number) }: .literal("\(number)")
-        case let number as Decimal: number.isNaN ? .string("NaN") : .literal(number.description)
-        case let date as Date: date.json
-        case let data as Data: .string(data.base64EncodedString())
-        case let url as URL: .string(url.absoluteString)
-        default: nil
-        }
+    private typealias Leaf = (type: ObjectIdentifier, json: @Sendable (Any) -> StateJSON?)
+
+    private static func leaf<Value: SendableMetatype>(_ json: @escaping @Sendable (Value) -> StateJSON) -> Leaf {
+        (ObjectIdentifier(Value.self), { ($0 as? Value).map(json) })
     }
 
-    private static let integers: [any Any.Type] = [
-        Int.self, Int8.self, Int16.self, Int32.self, Int64.self, Int128.self,
-        UInt.self, UInt8.self, UInt16.self, UInt32.self, UInt64.self, UInt128.self,
-    ]
+    private static func leaf<Number: BinaryInteger & SendableMetatype>(_: Number.Type) -> Leaf {
+        leaf { (number: Number) in .literal(number.description) }
+    }
+
+    /// The types that `JSONDecoder` reads itself. Trying a cast to each would take most of an export's time.
+    private static let leaves = Dictionary(
+        uniqueKeysWithValues: [
+            leaf { (text: String) in .string(text) },
+            leaf { (flag: Bool) in .literal(flag.description) },
+            leaf { (number: Double) in StateJSON(number: number) },
+            leaf { (number: Float) in StateJSON(number: number) },
+            leaf { (number: Decimal) in number.isNaN ? .string("NaN") : .literal(number.description) },
+            leaf { (date: Date) in date.json },
+            leaf { (data: Data) in .string(data.base64EncodedString()) },
+            leaf { (url: URL) in .string(url.absoluteString) },
+            leaf(Int.self), leaf(Int8.self), leaf(Int16.self), leaf(Int32.self), leaf(Int64.self), leaf(Int128.self),
+            leaf(UInt.self), leaf(UInt8.self), leaf(UInt16.self), leaf(UInt32.self), leaf(UInt64.self),
+            leaf(UInt128.self),
+        ] as [Leaf])
 
     func singleValueContainer() -> any SingleValueEncodingContainer { self }
     func container<Key>(keyedBy _: Key.Type) -> KeyedEncodingContainer<Key> { .init(Keyed<Key>(tree: self)) }

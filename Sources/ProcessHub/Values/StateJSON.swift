@@ -31,38 +31,64 @@ package enum StateJSON: Hashable, Sendable {
     }
 
     /// On one line, with sorted keys.
-    package var text: String { text(after: "", step: "") }
-    package var indentedText: String { text(after: "\n", step: "  ") }
+    package var text: String { String(decoding: bytes(indent: nil), as: UTF8.self) }
+    package var indentedText: String { String(decoding: bytes(indent: 0), as: UTF8.self) }
 
-    private func text(after margin: String, step: String) -> String {
-        let inner = margin + step
-        func joined(_ parts: [String]) -> String {
-            parts.isEmpty ? "" : inner + parts.joined(separator: ",\(inner)") + margin
+    /// - Parameter indent: the spaces before the value's last line; `nil` to write one line.
+    func bytes(indent: Int?) -> [UInt8] {
+        var bytes: [UInt8] = []
+        write(to: &bytes, indent: indent)
+        return bytes
+    }
+
+    private func write(to bytes: inout [UInt8], indent: Int?) {
+        let inner = indent.map { $0 + 2 }
+        func breakLine(_ indent: Int?) {
+            guard let indent else { return }
+            bytes.append(UInt8(ascii: "\n"))
+            bytes += repeatElement(UInt8(ascii: " "), count: indent)
+        }
+        func write<Part>(_ parts: [Part], in brackets: (Unicode.Scalar, Unicode.Scalar), _ writePart: (Part) -> Void) {
+            bytes.append(UInt8(ascii: brackets.0))
+            for (index, part) in parts.enumerated() {
+                if index > 0 { bytes.append(UInt8(ascii: ",")) }
+                breakLine(inner)
+                writePart(part)
+            }
+            if !parts.isEmpty { breakLine(indent) }
+            bytes.append(UInt8(ascii: brackets.1))
         }
         switch self {
-        case .literal(let text): return text
-        case .string(let text): return Self.quoted(text)
-        case .array(let values): return "[\(joined(values.map { $0.text(after: inner, step: step) }))]"
+        case .literal(let text): bytes += text.utf8
+        case .string(let text): Self.write(quoted: text, to: &bytes)
+        case .array(let values): write(values, in: ("[", "]")) { $0.write(to: &bytes, indent: inner) }
         case .object(let values):
-            let parts: [String] = values.sorted { $0.key < $1.key }.map { key, value in
-                "\(Self.quoted(key)):\(step.prefix(1))\(value.text(after: inner, step: step))"
+            write(values.sorted { $0.key < $1.key }, in: ("{", "}")) { key, value in
+                Self.write(quoted: key, to: &bytes)
+                bytes += (indent == nil ? ":" : ": ").utf8
+                value.write(to: &bytes, indent: inner)
             }
-            return "{\(joined(parts))}"
         }
     }
 
-    private static func quoted(_ text: String) -> String {
-        var result = "\""
+    private static func write(quoted text: String, to bytes: inout [UInt8]) {
+        bytes.append(UInt8(ascii: "\""))
+        defer { bytes.append(UInt8(ascii: "\"")) }
+        if text.utf8.allSatisfy(isPlain) { return bytes += text.utf8 }
         for scalar in text.unicodeScalars {
             switch scalar {
-            case "\"", "\\": result += "\\\(scalar)"
-            case "\n": result += "\\n"
+            case "\"", "\\": bytes += "\\\(scalar)".utf8
+            case "\n": bytes += "\\n".utf8
             case "\0"..<" ", "\u{7F}"..."\u{9F}":
-                result += "\\u\(String(0x10000 + scalar.value, radix: 16).dropFirst())"
-            default: result.unicodeScalars.append(scalar)
+                bytes += "\\u\(String(0x10000 + scalar.value, radix: 16).dropFirst())".utf8
+            default: bytes += scalar.utf8
             }
         }
-        return result + "\""
+    }
+
+    /// Whether a byte is ASCII, and stands for itself in a string.
+    fileprivate static func isPlain(_ byte: UInt8) -> Bool {
+        (0x20..<0x7F).contains(byte) && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
     }
 
     /// Whether this thread can convert a value of that depth.
@@ -174,17 +200,25 @@ private struct Parser {
         guard peek() == "\"" else { throw fault("expected a key in quotes") }
         var end = place + 1
         while end < bytes.count, bytes[end] != UInt8(ascii: "\"") { end += bytes[end] == UInt8(ascii: "\\") ? 2 : 1 }
-        guard end < bytes.count, let text = try? decoder.decode(String.self, from: Data(bytes[place...end])) else {
+        guard end < bytes.count, let text = text(inQuotes: bytes[place...end]) else {
             throw fault("a string is not closed, or has an invalid character")
         }
         place = end + 1
         return text
     }
 
+    private func text(inQuotes quoted: ArraySlice<UInt8>) -> String? {
+        let content = quoted.dropFirst().dropLast()
+        if content.allSatisfy(StateJSON.isPlain) { return String(decoding: content, as: UTF8.self) }
+        return try? decoder.decode(String.self, from: Data(quoted))
+    }
+
     private mutating func literal() throws(HubError) -> StateJSON {
         let word = bytes[place...].prefix { !" \t\r\n,]}".utf8.contains($0) }
         let text = String(decoding: word, as: UTF8.self)
-        guard ["true", "false", "null"].contains(text) || (try? decoder.decode(Double.self, from: Data(word))) != nil
+        guard
+            Int(text)?.description == text || ["true", "false", "null"].contains(text)
+                || (try? decoder.decode(Double.self, from: Data(word))) != nil
         else { throw fault("expected a value") }
         place += word.count
         return .literal(text)
