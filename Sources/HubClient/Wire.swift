@@ -25,6 +25,8 @@ package enum Wire {
         /// The bodies of the commands to run after this one. The response has a line for each that the gateway has
         /// tried.
         package var next: [String]?
+        /// Whether this command and those in `next` are independent, so that all run at once.
+        package var concurrent: Bool?
 
         func body(input: Data) throws -> Data {
             try Wire.encode(self).dropLast() + Data(#","input":"#.utf8) + input + Data("}".utf8)

@@ -10,6 +10,7 @@ internal import Synchronization
 //
 // A shared request is that of its first command, with the bodies of the later ones in `next`. A gateway up to 1.6
 // ignores that field, and answers only the first. So a client may always take a command without an answer as not run.
+// The commands run in order, unless the request says that they are `concurrent`.
 
 extension Gateway {
     var time: Wire.Time {
@@ -34,6 +35,10 @@ extension Gateway {
         // Together, so that a list runs its query once for all commands of the request.
         var notices: [Notice] = []
         defer { for notice in notices { hub.passOn(notice.signal, of: notice.channel) } }
+        if call.concurrent == true {
+            let lines = await runAtOnce(call, json, for: caller, &notices).joined(separator: "\n".utf8)
+            return Response(answer: Data(lines), countedIn: caller.traffic.requests, limits: limits)
+        }
         var last = await run(call, json, for: caller, &notices)
         if case .failure(let fault) = last, next.isEmpty || !last.isFinal { return fault.response }
         var lines = last.json
@@ -46,6 +51,31 @@ extension Gateway {
             lines += last.json
         }
         return Response(answer: lines, countedIn: caller.traffic.requests, limits: limits)
+    }
+
+    /// Runs all commands of a request together, so that they share their saves, and returns the answer to each.
+    private func runAtOnce(_ call: Wire.Call, _ json: Data, for caller: Caller, _ notices: inout [Notice]) async
+        -> [Data]
+    {
+        let next = call.next ?? []
+        var answers = [Data](repeating: Data(), count: 1 + next.count)
+        await withTaskGroup(of: (place: Int, answer: Data, notices: [Notice]).self) { group in
+            for place in answers.indices {
+                group.addTask {
+                    var own: [Notice] = []
+                    let result =
+                        place == 0
+                        ? await self.run(call, json, for: caller, &own)
+                        : await self.run(carried: Data(next[place - 1].utf8), for: caller, &own)
+                    return (place, result.json, own)
+                }
+            }
+            for await ended in group {
+                answers[ended.place] = ended.answer
+                notices += ended.notices
+            }
+        }
+        return answers
     }
 
     private func decodeCall(_ json: Data, from caller: Caller) throws(GatewayFault) -> Wire.Call {

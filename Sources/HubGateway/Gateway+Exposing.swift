@@ -60,7 +60,7 @@ extension Gateway.Processes {
             .call { call, json, caller in
                 let (key, born) = try Self.key(of: call, from: caller)
                 // Clients keep the text of the input for their repeats, but may write the fields before it in any order.
-                let request = json[(json.firstRange(of: #""input""#.utf8)?.lowerBound ?? json.startIndex)...]
+                let request = json[(json.range(of: Data(#""input""#.utf8))?.lowerBound ?? json.startIndex)...]
                 return try await answer(call, json, caller, allow, isCommand: true) { process, input in
                     do {
                         return try await withIdempotencyKey(key, born: born, request: request) {

@@ -40,7 +40,7 @@ internal import Synchronization
 ///   their answers, or be lost.
 /// - A command may have `next` before its `input`: the bodies of up to 31 further commands, as strings. Each is checked
 ///   and run in order, until a second is over or one fails with anything but its refusal. The response has one line for
-///   each command that was tried.
+///   each command that was tried. With `"concurrent":true` they all run at once, and each is tried.
 /// - The answer of `GET v1/time` has `kinds`, with the FNV-1a hashes of each kind's command names, and `sharedBytes`,
 ///   the size that a body with `next` may have. Gateways up to 1.6 send neither, and ignore `next`.
 /// - A stream may have a name in `stream`. It then replaces an earlier stream of that name.

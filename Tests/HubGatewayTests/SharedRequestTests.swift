@@ -13,8 +13,10 @@ import Testing
 struct SharedRequestTests {
     private let born = Int64(Date().timeIntervalSince1970 * 1_000)
 
-    private func body(_ input: String, name: String = "add", id: String = "pad") throws -> Data {
-        try Wire.Call(name: name, id: id, key: "key-\(input)", born: born).body(input: Wire.encode(input))
+    private func body(_ input: String, name: String = "add", id: String = "pad", concurrent: Bool? = nil) throws -> Data
+    {
+        try Wire.Call(name: name, id: id, key: "key-\(input)", born: born, concurrent: concurrent).body(
+            input: Wire.encode(input))
     }
 
     /// The result or the code in each line of the response.
@@ -70,6 +72,26 @@ struct SharedRequestTests {
             #expect(try await post((0...32).map { try body("\($0)") }, to: site) == ["badRequest"])
             #expect(try await site.client().read(API.look, "pad") == "ab")
             #expect(site.gateway.time.kinds?.map(\.count) == [4])
+        }
+    }
+
+    @Test("concurrent commands run at once, and each is answered whatever becomes of the others")
+    func concurrent() async throws {
+        try await Site.run { site throws in
+            let begun = Shared(0)
+            let pads = site.gateway.processes { try site.cluster.hub.process(ChildID($0), as: Pad.self) }
+            try pads.expose(Command<String, Int, Never>("closed"), allow: { _, _ in false }) { _, _, _ in 0 }
+            try pads.expose(Command<String, Int, Never>("meet"), allow: { _, _ in true }) { _, input, _ in
+                begun.change { $0 += 1 }
+                try await eventually { begun.value == 2 }
+                return input.count
+            }
+            let bodies = try [
+                body("c", name: "closed", concurrent: true), body("x", name: "meet", id: "one"), Data("{".utf8),
+                body("yy", name: "meet", id: "two"), body("a"),
+            ]
+            #expect(try await post(bodies, to: site) == ["forbidden", "1", "badRequest", "2", "1"])
+            #expect(try await post([body("a", concurrent: true)], to: site) == ["1"])
         }
     }
 
