@@ -53,10 +53,15 @@ public final class HTTPCaller: Sendable {
 
         init(_ waiter: Waiter) { self.waiter = waiter }
 
+        /// A request with several commands has a line for each.
+        private var hasFailedCommand: Bool {
+            bytes.split(separator: UInt8(ascii: "\n")).contains { $0.starts(with: #"{"error""#.utf8) }
+        }
+
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             bytes += unwrapInboundIn(data).readableBytesView
             guard bytes.last == UInt8(ascii: "}") else { return }
-            let isGood = bytes.starts(with: "HTTP/1.1 200".utf8)
+            let isGood = bytes.starts(with: "HTTP/1.1 200".utf8) && !hasFailedCommand
             bytes.removeAll(keepingCapacity: true)
             waiter.answer(isGood)
         }

@@ -26,7 +26,9 @@ struct Main {
             let baselines =
                 try BaselineCases.actors() + (try await BaselineCases.echoes(certificates: options.certificates))
             var ours = try await LocalCases.cases(hub) + CodecCases.cases
-            if options.wants("skeleton start lookup list tag") { ours += try await ChildCases.cases(hub, full: full) }
+            if options.wants("skeleton start lookup list tag metadata") {
+                ours += try await ChildCases.cases(hub, full: full)
+            }
             ours += ClusterCases.cases() + MoveCases.cases + Databases.cases(options) + StateCases.cases
             let entities = EntityCases(options)
             let transactions = TransactionCases(options)

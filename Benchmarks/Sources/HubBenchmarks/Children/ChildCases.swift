@@ -18,6 +18,8 @@ enum ChildCases {
         let children = many.children(0..<many.count).enumerated().map { place, child in
             var child = child
             child.tags = place % 100 == 0 ? ["rare"] : []
+            if place % 10_000 == 0 { child.tags.insert("ten") }
+            if place % 10 == 0 { child.metadata = ["team": place % 10_000 == 0 ? "ten" : .integer(Int64(place))] }
             return child
         }
         _ = try await full.start(children, options: .init(deadline: .seconds(60))).result.get()
@@ -45,6 +47,16 @@ enum ChildCases {
                     guard full.knownChildren(tagged: "rare").count == many.count / 100 else { throw WrongAnswer() }
                 }
             },
+            Case("tag query 10 of 100000") { time in
+                try await Callers(1, timesEach: true).run(for: time) { _ in
+                    guard full.knownChildren(tagged: "ten").count == 10 else { throw WrongAnswer() }
+                }
+            },
+            Case("metadata query 10 of 100000") { time in
+                try await Callers(1, timesEach: true).run(for: time) { _ in
+                    guard full.knownChildren(with: ["team": "ten"]).count == 10 else { throw WrongAnswer() }
+                }
+            },
         ]
     }
 
@@ -55,6 +67,7 @@ enum ChildCases {
         Goal("lookup 2", .rate, .reported),
         Goal("list 100000", .p50, .reported),
         Goal("tag query 1000 of 100000", .p50, .reported),
+        Goal("metadata query 10 of 100000", .p50, .atMost(3), of: "tag query 10 of 100000"),
     ]
 }
 

@@ -60,18 +60,33 @@ enum Commands {
         return port
     }
 
-    /// Has 64 users write to 1 000 entities in turn.
-    static func send(to port: Int, for time: Duration) async throws -> Sample {
+    struct Load {
+        /// How many entities get the commands in turn.
+        var ids = 1_000
+        /// How many concurrent commands share a request.
+        var together = 1
+    }
+
+    /// Keeps 64 commands under way. The figures are those of the requests.
+    static func send(_ load: Load, to port: Int, for time: Duration) async throws -> Sample {
         var connected: [HTTPCaller] = []
-        for _ in 0..<64 { connected.append(try await HTTPCaller(port: port)) }
+        for _ in 0..<64 / load.together { connected.append(try await HTTPCaller(port: port)) }
         let callers = connected
         let next = Atomic(0)
         return try await Callers(callers.count, timesEach: true).run(for: time) { caller in
-            let id = next.add(1, ordering: .relaxed).oldValue % 1_000
-            let born = Int(Date().timeIntervalSince1970 * 1e3)
-            let start = #"{"name":"\#(write.name)","id":"\#(id)","key":"\#(UUID())","born":\#(born),"input":""#
-            let note = String(repeating: "n", count: bodyBytes - start.utf8.count - 2)
-            try await callers[caller].post(start + note + #""}"#, to: "/hub/v1/call", token: "user-\(caller)")
+            /// - Parameter quote: is escaped in a command that another carries.
+            func fields(quote q: String) -> String {
+                let id = next.add(1, ordering: .relaxed).oldValue % load.ids
+                let born = Int(Date().timeIntervalSince1970 * 1e3)
+                let start =
+                    "\(q)name\(q):\(q)\(write.name)\(q),\(q)id\(q):\(q)\(id)\(q),\(q)key\(q):\(q)\(UUID())\(q),"
+                    + "\(q)born\(q):\(born),\(q)input\(q):\(q)"
+                return start + String(repeating: "n", count: bodyBytes - start.utf8.count - 3) + q
+            }
+            let others = (1..<load.together).map { _ in #""{\#(fields(quote: #"\""#))}""# }
+            let shared = others.isEmpty ? "" : #""concurrent":true,"next":[\#(others.joined(separator: ","))],"#
+            let body = "{\(shared)\(fields(quote: "\""))}"
+            try await callers[caller].post(body, to: "/hub/v1/call", token: "user-\(caller)")
         }
     }
 }

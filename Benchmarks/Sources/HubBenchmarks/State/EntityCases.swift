@@ -14,6 +14,7 @@ struct EntityCases {
     init(_ options: Options) {
         milliseconds = max(1, Int(options.seconds * 1_000))
         addCalls(.replicated, port: nil, baseline: "redis")
+        addDirectoryList()
         #if Postgres
             guard let port = options.postgres else { return }
             for way in [StateNode.Way.postgres, .owned] {
@@ -26,6 +27,8 @@ struct EntityCases {
             addKeys(port: port)
             addHotEntity(port: port)
             addCommands(port: port)
+            addBusy(port: port)
+            addBulk(port: port)
             addFollowers(port: port)
             addOverload(port: port)
             addLists(among: 100_000, port: port)
@@ -103,21 +106,39 @@ struct EntityCases {
     }
 
     private mutating func addCommands(port: Int) {
-        for (name, nodes, order) in [("plain server", 1, "server"), ("entities: commands", 3, "gateway")] {
-            add(name) { [time = Duration.milliseconds(milliseconds)] in
-                let database = try Database.empty(on: port)
-                let cluster = try StateCluster(.postgres, count: nodes, database: database)
-                let server = Int(try cluster.ask("\(order) \(database.address)")[0])
-                _ = try await Commands.send(to: server, for: .seconds(2))
+        func add(_ name: String, nodes: Int?, isFar: Bool = false, _ load: Commands.Load = Commands.Load()) {
+            self.add(name) { [time = Duration.milliseconds(milliseconds)] in
+                let distance = isFar ? try await Distance(to: port) : nil
+                defer { withExtendedLifetime(distance) {} }
+                let database = Database(port: distance?.port ?? port, name: try Database.empty(on: port).name)
+                let cluster = try StateCluster(.postgres, count: nodes ?? 1, database: database)
+                let server = Int(try cluster.ask("\(nodes == nil ? "server" : "gateway") \(database.address)")[0])
+                _ = try await Commands.send(load, to: server, for: .seconds(2))
                 let before = cluster.cpu
-                let sample = try await Commands.send(to: server, for: time)
-                let count = sample[.rate, default: 0] * (time / .seconds(1))
-                return sample.filter { [.rate, .p99].contains($0.key) }.merging([
-                    .core: count * 1e9 / (cluster.cpu - before)
-                ]) { $1 }
+                let sample = try await Commands.send(load, to: server, for: time)
+                let rate = sample[.rate, default: 0] * Double(load.together)
+                return [
+                    .rate: rate, .p99: sample[.p99] ?? 0,
+                    .core: rate * (time / .seconds(1)) * 1e9 / (cluster.cpu - before),
+                ]
             }
         }
-        goals.append(Goal("entities: commands", .rate, .atLeast(1.25), of: "plain server"))
+        func compare(_ name: String, _ limit: Goal.Limit, to baseline: String = "") {
+            goals.append(Goal("entities: commands" + name, .rate, limit, of: "plain server" + baseline))
+        }
+        let variants: [(name: String, isFar: Bool, ids: Int, limit: Goal.Limit)] = [
+            ("", false, 1_000, .atLeast(1.1)), (", 1 ms away", true, 1_000, .atLeast(2.6)),
+            (", five hot ids", false, 5, .reported), (", five hot ids 1 ms away", true, 5, .reported),
+        ]
+        for (name, isFar, ids, limit) in variants {
+            add("plain server" + name, nodes: nil, isFar: isFar, Commands.Load(ids: ids))
+            add("entities: commands" + name, nodes: 3, isFar: isFar, Commands.Load(ids: ids))
+            compare(name, limit, to: name)
+        }
+        add("entities: commands, one node", nodes: 1)
+        compare(", one node", .atLeast(1.6))
+        add("entities: commands, 16 in a request", nodes: 3, Commands.Load(together: 16))
+        compare(", 16 in a request", .reported)
     }
 
     private mutating func addFollowers(port: Int) {

@@ -68,6 +68,10 @@ struct StateNode: Sendable {
             if words.last?.contains("/sales_") == true { $0.processes += [Sale.self] }
             if words.last?.hasSuffix("/memos") == true { $0.processes += [Memo.self] }
             if words.last?.hasSuffix("/clerks_history") == true { $0.processes += [Chronicler.self] }
+            if words.last?.hasSuffix("/busy") == true {
+                $0.processes += [Busy.self, Shelf.self]
+                $0.activities = [Busy.Letter.self]
+            }
             if words[0] == bystander { $0.processes = [] }
             $0.store = .memory
             if Way(rawValue: words[3]) == .replicated {
@@ -97,6 +101,8 @@ struct StateNode: Sendable {
         let numbers = request.dropFirst().compactMap { Int($0) }
         if let figures = try await answer(request.first ?? "", numbers) { return figures }
         if let figures = try await answerAsApp(request, numbers) { return figures }
+        if let figures = try await answerAsBusy(request, numbers) { return figures }
+        if let figures = try await answerInBulk(request, numbers) { return figures }
         let start = Clocks.elapsed()
         switch request.first {
         case "members": while hub.members.count != numbers[0] { try await Task.sleep(for: .milliseconds(5)) }
@@ -188,7 +194,7 @@ struct StateNode: Sendable {
     }
 
     /// - Parameter numbers: the processes, the callers and the milliseconds.
-    private func measure(_ numbers: [Int], _ call: @escaping @Sendable (Int) async throws -> Void) async throws
+    func measure(_ numbers: [Int], _ call: @escaping @Sendable (Int) async throws -> Void) async throws
         -> [Double]
     {
         let next = Atomic(0)
@@ -199,7 +205,7 @@ struct StateNode: Sendable {
     }
 
     /// Calls each of some processes once.
-    private func callEach(_ count: Int, callers: Int, _ call: @escaping @Sendable (Int) async throws -> Void)
+    func callEach(_ count: Int, callers: Int, _ call: @escaping @Sendable (Int) async throws -> Void)
         async throws
     {
         try await withThrowingTaskGroup(of: Void.self) { group in
