@@ -310,6 +310,8 @@ package enum Limits {
     package static let entityIdle: Duration = .seconds(120)
     /// The shortest and the longest pause between two looks for a change that a task has made to an entity's state.
     package static let changeLooks: ClosedRange<Duration> = .seconds(1) ... .seconds(32)
+    /// Looks are brought forward to multiples of this, so that those of many entities share one wake of a thread.
+    package static let changeLookSpacing: Duration = .milliseconds(100)
     /// The shortest expiry of an entity.
     package static let shortestExpiry: Duration = .seconds(1)
     /// The share of its memory above which a node wakes no entity.

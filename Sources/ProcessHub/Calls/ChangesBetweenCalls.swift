@@ -10,24 +10,31 @@ extension CallServer {
     /// Makes sure that a look follows soon. The calls of a busy entity share one timer.
     func watchForChanges(afterCallOf instance: Instance) {
         guard instance.copies?.hasState == true else { return }
+        let now = Clock.elapsed()
         instance.info.entity?.state.withLock { cell in
+            cell.lastCall = now
             let isSoon = exchange(&cell.watchedTime, with: .zero) <= Limits.changeLooks.lowerBound
-            if cell.nextLook == nil || !isSoon { scheduleLook(at: instance, &cell) }
+            if cell.nextLook == nil || !isSoon { scheduleLook(at: instance, &cell, after: now) }
         }
     }
 
-    private func scheduleLook(at instance: Instance, _ cell: inout EntityCell.State) {
+    private func scheduleLook(at instance: Instance, _ cell: inout EntityCell.State, after start: Instant) {
         let pause = min(max(cell.watchedTime, Limits.changeLooks.lowerBound), Limits.changeLooks.upperBound)
         let look: @Sendable () -> Void = {
             if instance.isEnding { return }
-            instance.info.entity?.state.withLock {
-                $0.watchedTime += pause
-                self.scheduleLook(at: instance, &$0)
+            let isDue = instance.info.entity?.state.withLock { cell in
+                // A later call has looked itself, so only the time after that is left.
+                let isDue = cell.lastCall <= start
+                if isDue { cell.watchedTime += pause }
+                self.scheduleLook(at: instance, &cell, after: isDue ? Clock.elapsed() : cell.lastCall)
+                return isDue
             }
-            Task.detached { await self.lookForChange(in: instance) }
+            if isDue == true { Task.detached { await self.lookForChange(in: instance) } }
         }
         if let old = cell.nextLook { deadlines.cancel(old) }
-        cell.nextLook = deadlines.add(.action(look), at: Clock.elapsed().advanced(by: pause))
+        let time = start.advanced(by: pause).nanoseconds
+        let shared = Instant(nanoseconds: time - time % Limits.changeLookSpacing.wholeNanoseconds)
+        cell.nextLook = deadlines.add(.action(look), at: shared)
     }
 
     /// Cancels the next look, whose timer would keep an ended instance in memory.

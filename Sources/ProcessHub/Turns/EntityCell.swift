@@ -67,6 +67,7 @@ final class EntityCell: Sendable {
         /// The timer of the next look for a change between calls, and the time from the last call to the last look.
         var nextLook: TimerID?
         var watchedTime = Duration.zero
+        var lastCall = Instant.zero
         /// A change between calls was undone, and no call has failed for it yet.
         var hasUnreportedUndo = false
         /// A `LastEncoding` of its state, if that is large or has not changed since it was loaded.
