@@ -146,7 +146,7 @@ public struct ResolvedConflict: Hashable, Sendable {
 }
 
 extension HookKey where Payload == FailingChild {
-    /// A child failed ``RestartSettings/failingAfter`` times in a row. The hub keeps restarting it with backoff.
+    /// A child's failure count has reached ``RestartSettings/failingAfter``. The hub keeps restarting it with backoff.
     public static var childKeepsFailing: Self { Self("childKeepsFailing") }
     /// A child has failed ``RestartSettings/giveUpAfter`` times, and does not run until it is restarted.
     public static var childGaveUp: Self { Self("childGaveUp") }
