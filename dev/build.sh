@@ -25,8 +25,9 @@ done
 options+=(-Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify -Xswiftc -Xfrontend -Xswiftc -sil-verify-none)
 export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4096}
 
-# The two copies of BoringSSL have over 500 files, and each would spend most of its time reading these headers.
-if [ "$(uname)" = Linux ]; then
+# The two copies of BoringSSL have over 500 files, and each would spend most of its time reading these headers. Clang
+# refuses them in an optimised build.
+if [ "$(uname)" = Linux ] && [[ $products == */debug ]]; then
     headers=$PWD/.build/headers
     mkdir -p "$headers"
     [ -e "$headers/all.h" ] ||
