@@ -274,6 +274,7 @@ extension HostedHub {
         else { return }
         switch answer.outcome {
         case .started(_, holders: 0): break  // It is unregistered: only its host knows it.
+        case .started where world.trees.isAncestorStopAsked(of: answer.child): break
         case .started(let route, _):
             guard case .desired(let kind, _, _, let hosts) = rows[answer.child] else {
                 // While views differ, two owners may start the child, and a failure on either stops it.

@@ -20,8 +20,8 @@ struct WatchChecker {
     }
 
     var chance: SeededGenerator
-    /// The starts that nodes have found lately.
-    var found: [WatchedStart] = []
+    /// The starts that nodes have found lately. A process can watch only those of its own hub.
+    var found: [HubID: [WatchedStart]] = [:]
     /// By the numbers of their calls.
     var all: [Int: Watch] = [:]
     /// The reason that each increment was called with.
@@ -84,7 +84,7 @@ extension HostedHub {
             if let known, start.since < known, hub.world.desiredEntries[key]?.running?.version.since == known {
                 hub.complain(.watch, "a new watch of \(child) misses its start")
             }
-            hub.world.watches.found = hub.world.watches.found.suffix(3) + [start]
+            hub.world.watches.found[hub.id] = hub.world.watches.found[hub.id, default: []].suffix(3) + [start]
         }
         post(.watches(.targetsAsked(number, [child])))
     }
@@ -92,10 +92,10 @@ extension HostedHub {
     /// At random, makes the running method watch a start, or end its watches of an id.
     func mayWatch(in number: UInt64) {
         guard let instance = instances[number], let saved = instance.systemState?.writer.scheduler.state,
-            case let watcher = instance.id.child, !world.mayBeStopped(watcher), !world.watches.found.isEmpty,
+            case let watcher = instance.id.child, !world.mayBeStopped(watcher), let found = world.watches.found[id],
             world.watches.chance.below(3) == 0
         else { return }
-        let start = world.watches.chance.pick(world.watches.found)
+        let start = world.watches.chance.pick(found)
         if world.watches.chance.below(8) == 0 {
             for (call, watch) in world.watches.all where watch.watcher == watcher && watch.start.child == start.child {
                 world.watches.all[call]?.unwatches.append(instance.state)

@@ -32,6 +32,11 @@ struct TreeChecker {
 
     func hasParent(_ child: ChildID) -> Bool { parent(of: child) != nil }
 
+    /// Whether a caller has asked to stop an ancestor, which is an operation on the child too.
+    func isAncestorStopAsked(of child: ChildID) -> Bool {
+        latest[child].map { line(from: $0).dropFirst().contains { lives[$0].isStopAsked } } ?? false
+    }
+
     /// This life and those of its ancestors.
     func line(from life: Int) -> [Int] { Array(sequence(first: life) { lives[$0].parent }) }
 
