@@ -145,8 +145,10 @@ extension HostedHub {
             return finish(turn, of: number, for: caller, as: .refused)
         }
         world.executedOn.append(seat)
-        // The instance is stopping, so its successor may lack this call.
-        if instance.checker.isStopping { world.calls.beginsAnew(child, on: self) }
+        // The instance is stopping, or has failed and hands nothing over, so its successor may lack this call.
+        if instance.checker.isStopping || (!instance.behaviour.handsOver && instance.life.body != .runs) {
+            world.calls.beginsAnew(child, on: self)
+        }
         if instance.stream != nil, storeChance.below(8) == 0 {
             later(.runOwnTurn(number), after: storeChance.within(0...(.milliseconds(20))))
         }
