@@ -146,7 +146,8 @@ extension HostedHub {
         }
         world.executedOn.append(seat)
         // The instance is stopping, or has failed and hands nothing over, so its successor may lack this call.
-        if instance.checker.isStopping || (!instance.behaviour.handsOver && instance.life.body != .runs) {
+        let hasFailed = instance.life.body == .over && instance.life.isPaused
+        if instance.checker.isStopping || (hasFailed && !instance.behaviour.handsOver) {
             world.calls.beginsAnew(child, on: self)
         }
         if instance.stream != nil, storeChance.below(8) == 0 {
