@@ -29,7 +29,8 @@ struct AuthorizationTests {
         }
     }
 
-    @Test("gets no more results, events or signals, and is no longer present", arguments: [false, true])
+    @Test(
+        "gets no more results, events or signals, and is no longer present", .needs(.fullRun), arguments: [false, true])
     func lostRight(isReauthorized: Bool) async throws {
         try await Site.run(nodes: 2, limits: { $0.allowTime = isReauthorized ? .seconds(3_600) : .zero }) { site in
             try expose(on: site)

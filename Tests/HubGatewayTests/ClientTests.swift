@@ -65,7 +65,9 @@ struct Script {
 
 @Suite("GatewayClient", .live)
 struct ClientTests {
-    @Test("a call repeats one request, and ends as the table says", arguments: try Table.shared.get().calls)
+    @Test(
+        "a call repeats one request, and ends as the table says", .needs(.fullRun),
+        arguments: try Table.shared.get().calls)
     func calls(_ row: Table.Row) async throws {
         let script = try Script(row.answers)
         let end: String
@@ -99,7 +101,7 @@ struct ClientTests {
         #expect(script.requests.value.last?.token == "\(row.tokens ?? 1)")
     }
 
-    @Test("the JavaScript client passes the same table", .needs(.nodeJS))
+    @Test("the JavaScript client passes the same table", .needs(.fullRun, .nodeJS))
     func javaScript() async throws {
         let (status, output) = try await RunningProgram.run(["node", Table.folder.appending(path: "cases.mjs").path])
         #expect(status == 0, "\(output)")

@@ -71,7 +71,9 @@ struct TimingTests {
         #expect(last?.p99 ?? 0 >= 0.99 * (last?.mean ?? 1))
     }
 
-    @Test("a slow method, mailbox, store or wake shows in its own part", arguments: Way.allCases, [true, false])
+    @Test(
+        "a slow method, mailbox, store or wake shows in its own part", .needs(.fullRun), arguments: Way.allCases,
+        [true, false])
     func parts(way: Way, isRemote: Bool) async throws {
         try await Site.run(allowsTransactions: true, isOnHost: !isRemote) { site in
             var key = "\(way) \(isRemote)"

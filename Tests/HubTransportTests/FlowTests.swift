@@ -9,7 +9,7 @@ internal import Testing
 /// What happens when more is to be written than is read.
 @Suite("Flow", .serialized, .live)
 struct FlowTests {
-    @Test("a peer that never reads is disconnected, and callers first get overloaded")
+    @Test("a peer that never reads is disconnected, and callers first get overloaded", .needs(.fullRun))
     func slowReader() async throws {
         let a = try await TestNode.start("a") {
             $0.limits.silence = .seconds(6)

@@ -56,7 +56,9 @@ struct BulkCommandsTests {
         }
     }
 
-    @Test("imported entities fall asleep, and only the full-access token and clear conditions reach them")
+    @Test(
+        "imported entities fall asleep, and only the full-access token and clear conditions reach them",
+        .needs(.fullRun))
     func commands() async throws {
         try await run { cluster, hub in
             try await ask(until: { $0.split(separator: "asleep").count == 4 }) {

@@ -9,6 +9,7 @@ import Testing
 struct DemoTests {
     @Test(
         "a node joins, one leaves and one is killed: nothing acknowledged is lost, and no process is left behind",
+        .needs(.fullRun),
         arguments: FullRun.cases([["phub-demo"], ["phub", "demo"]]))
     func story(command: [String]) async throws {
         let demo = try await RunningDemo(["--seconds", "2", "--processes", "300", "--clients", "2"], command: command)

@@ -149,7 +149,8 @@ struct FailedSendsTests {
         #expect((text.contains("ran and threw 10 times") && text.contains("outside effects")) == (failures > 0))
     }
 
-    @Test("a stuck send of a stopped process is given up, frees its lane, and is retried only by force")
+    @Test(
+        "a stuck send of a stopped process is given up, frees its lane, and is retried only by force", .needs(.fullRun))
     func stuck() async throws {
         try await run { cluster, hub in
             let bob = try await hub.start(Desk.self, id: "bob")

@@ -135,7 +135,7 @@ struct FailingWorkDrillTests {
         #expect(text.contains(Self.green) == (words == Self.green) && !text.contains("\u{1B}"), "\(text)")
     }
 
-    @Test("top names a failing timer, send or activity, and is green only before and after")
+    @Test("top names a failing timer, send or activity, and is green only before and after", .needs(.fullRun))
     func work() async throws {
         try await run { cluster, hub in
             for sort in ["timer", "send", "activity"] {
@@ -180,7 +180,7 @@ struct FailingWorkDrillTests {
         }
     }
 
-    @Test("top names a job that fails or hangs, and jobs shows its runs and runs it")
+    @Test("top names a job that fails or hangs, and jobs shows its runs and runs it", .needs(.fullRun))
     func jobs() async throws {
         try await run { cluster, _ in
             printer.isJammed.withLock { $0 = true }
@@ -202,7 +202,7 @@ struct FailingWorkDrillTests {
         }
     }
 
-    @Test("top names a list of another node whose query fails or is behind")
+    @Test("top names a list of another node whose query fails or is behind", .needs(.fullRun))
     func lists() async throws {
         let archive = Archive()
         try await run(on: archive) { cluster, hub in
@@ -228,7 +228,7 @@ struct FailingWorkDrillTests {
         }
     }
 
-    @Test("top names a list that fails or is behind in a gateway, and has the gateway's figures")
+    @Test("top names a list that fails or is behind in a gateway, and has the gateway's figures", .needs(.fullRun))
     func gateway() async throws {
         let desk = Printer()
         let inbox = LiveList<Int, Int>("inbox")

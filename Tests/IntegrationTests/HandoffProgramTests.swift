@@ -7,7 +7,9 @@ import Testing
 /// Programs that hand numbers over to each other while they are replaced and killed.
 @Suite("Programs that hand over", .live)
 struct HandoffProgramTests {
-    @Test("in a rolling restart with kills each number is completed once, and merged again only after a kill")
+    @Test(
+        "in a rolling restart with kills each number is completed once, and merged again only after a kill",
+        .needs(.fullRun))
     func rollingRestart() async throws {
         let count = Thorough.extent(1_000, otherwise: 30)
         let cast = Cast()

@@ -75,7 +75,9 @@ struct NodesTests {
         withExtendedLifetime(nodes) {}
     }
 
-    @Test("S15: a paused process is suspected, declared dead and rejoins as a new incarnation, suspecting no peer")
+    @Test(
+        "S15: a paused process is suspected, declared dead and rejoins as a new incarnation, suspecting no peer",
+        .needs(.fullRun))
     func pause() async throws {
         let town = Town()
         let nodes = try await three(in: town)

@@ -20,7 +20,7 @@ struct OverviewTests {
         try await cluster.client.ask(OverviewAnswer.self, .GET, ["v1", "overview"])
     }
 
-    @Test("phub top on any node names a killed node, a process that fails and a hot one")
+    @Test("phub top on any node names a killed node, a process that fails and a hot one", .needs(.fullRun))
     func badNight() async throws {
         let town = Town()
         let a = try await RunningNode("a", in: town)
@@ -56,7 +56,7 @@ struct OverviewTests {
         try await ask(until: { !$0.output.contains("DEAD") }) { try await phub("top", "--via", "b") }
     }
 
-    @Test("a process that cannot start is shown with what it waits for, until it runs")
+    @Test("a process that cannot start is shown with what it waits for, until it runs", .needs(.fullRun))
     func stalled() async throws {
         try await AdminCluster.run(["a", "b"]) { cluster in
             let hub = cluster.hubs[0]

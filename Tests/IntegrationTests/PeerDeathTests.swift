@@ -17,7 +17,7 @@ struct PeerDeathTests {
     /// The deadline of 5 s and the second that is promised.
     private static let latest: Duration = Strict.limit(.seconds(6), otherwise: .seconds(30))
 
-    @Test("after kill -9 during 1 000 calls, each call ends by its deadline with an accurate outcome")
+    @Test("after kill -9 during 1 000 calls, each call ends by its deadline with an accurate outcome", .needs(.fullRun))
     func killed() async throws {
         let peer = try await RunningPeer()
         defer { peer.process.send(SIGKILL) }
@@ -33,7 +33,7 @@ struct PeerDeathTests {
         }
     }
 
-    @Test("when a peer is paused beyond the deadline, each call ends in time and the counts add up")
+    @Test("when a peer is paused beyond the deadline, each call ends in time and the counts add up", .needs(.fullRun))
     func stopped() async throws {
         let peer = try await RunningPeer()
         defer { peer.process.send(SIGKILL) }

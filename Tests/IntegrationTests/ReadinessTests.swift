@@ -68,7 +68,7 @@ struct ReadinessTests {
         }
     }
 
-    @Test("a node that starts without its store gives the store's error", arguments: [false, true])
+    @Test("a node that starts without its store gives the store's error", .needs(.fullRun), arguments: [false, true])
     func noStore(hasVotes: Bool) async throws {
         let store = BreakingStore()
         store.isBroken.store(true, ordering: .relaxed)
@@ -86,7 +86,7 @@ struct ReadinessTests {
         try await eventually("it recovers") { hub.node.whyNotReady == nil }
     }
 
-    @Test("a cluster names another that uses its store")
+    @Test("a cluster names another that uses its store", .needs(.fullRun))
     func secondCluster() async throws {
         let store = MemoryStore()
         try await AdminCluster.run(["a"], configure: { $0.store = store }) { first in

@@ -11,7 +11,7 @@ import Testing
 /// Follows the guide to the letter, but on free ports and in a folder of its own.
 @Suite("Commands in the guide to replicas", .live)
 struct ReplicaCommandsTests {
-    @Test("each command of the guide succeeds, the move moves, and the crash loses nothing")
+    @Test("each command of the guide succeeds, the move moves, and the crash loses nothing", .needs(.fullRun))
     func guide() async throws {
         let text = try Repository.text(of: "Sources/ProcessHub/ProcessHub.docc/ReplicatingProcesses.md")
         let commands = text.components(separatedBy: "```sh\n")

@@ -10,7 +10,7 @@ import Testing
 @Suite("A database on the command line", .live)
 struct StoreSettingTests {
     @Test(
-        "a mistaken address is refused without its password",
+        "a mistaken address is refused without its password", .needs(.fullRun),
         arguments: [
             ("STORE", "postgresql://u:sesame@x@127.0.0.1/d"), ("STORE", "postgresql://u:sesame%zz@127.0.0.1/d"),
             ("STORE", "postgresql:/u:sesame@127.0.0.1/d"), ("STORE", "user=u password=sesame"),

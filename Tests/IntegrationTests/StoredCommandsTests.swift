@@ -39,7 +39,7 @@ final class StoredCommandsTests: Sendable {
         return result.output
     }
 
-    @Test("phub lists, explains, shows, backs up and restores processes that sleep")
+    @Test("phub lists, explains, shows, backs up and restores processes that sleep", .needs(.fullRun))
     func sleepers() async throws {
         let (old, new, file, odd) = (try hub("old"), try hub("new"), "\(folder)/backup", "a'; 🦀")
         try await old.node.run { [self] in
@@ -165,7 +165,7 @@ final class StoredCommandsTests: Sendable {
         }
     }
 
-    @Test("phub lists, shows, keeps and discards a state that was set aside")
+    @Test("phub lists, shows, keeps and discards a state that was set aside", .needs(.fullRun))
     func setAside() async throws {
         let (a, b) = (try hub("a"), try hub("b", servesAdmin: false))
         try await a.node.run { [self] in

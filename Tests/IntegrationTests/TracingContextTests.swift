@@ -199,7 +199,8 @@ struct TracingContextTests {
     }
 
     @Test(
-        "a chain of activities and sends begins a linked trace after 50 hops, and a failed attempt has its error's type"
+        "a chain of activities and sends begins a linked trace after 50 hops, and a failed attempt has its error's type",
+        .needs(.fullRun)
     )
     func hops() async throws {
         let tracer = Self.tracer

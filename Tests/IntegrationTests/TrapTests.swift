@@ -25,6 +25,7 @@ import Testing
 
         @Test(
             "the others are handed over after an error of Swift's runtime, an abort or an endless recursion",
+            .needs(.fullRun),
             .serialized, arguments: ["cast", "unowned", "exclusivity", "abort", "overflow"])
         func soundMemory(bug: String) async throws {
             let folder = try Folder()
@@ -36,7 +37,7 @@ import Testing
             #expect(try await b.ask("sum 5") == "5", "\(a.text)")
         }
 
-        @Test("a signal handler that is stuck ends a program that SIGALRM does not end")
+        @Test("a signal handler that is stuck ends a program that SIGALRM does not end", .needs(.fullRun))
         func stuckHandler() async throws {
             #expect(try await Misbehaving(in: Folder(), ["STUCK": "1"]).end().status == 128 + SIGABRT)
         }

@@ -62,7 +62,9 @@ struct ReleaseTableTests {
         }
     }
 
-    @Test("the outcome is what the check has said, and no answered call is lost", arguments: FullRun.cases(rows))
+    @Test(
+        "the outcome is what the check has said, and no answered call is lost", .needs(.fullRun),
+        arguments: FullRun.cases(rows))
     func drive(row: Row) async throws {
         let harms = try await TableRun.harms(of: row)
         let ruledOut: [Harm] =
@@ -75,7 +77,7 @@ struct ReleaseTableTests {
         #expect(!ruledOut.contains { harms[$0] != nil }, "\(harms)")
     }
 
-    @Test("each row has the check's verdict, and every sort of difference has a row")
+    @Test("each row has the check's verdict, and every sort of difference has a row", .needs(.fullRun))
     func verdicts() async throws {
         var covered: Set<String> = []
         for row in Self.rows {

@@ -56,6 +56,7 @@ struct BackfillToolsTests {
 
     @Test(
         "a backfill that is halted, stopped or erased keeps its place through a deploy, and holds up the next",
+        .needs(.fullRun),
         arguments: FullRun.cases([
             ["stop", "HubBackfill:visit"], ["erase", "HubBackfill:visit"], ["jobs", "visit", "--halt"],
         ]))

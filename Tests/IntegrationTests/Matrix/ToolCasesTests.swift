@@ -198,7 +198,7 @@ struct ToolCasesTests {
     }
 
     #if canImport(Glibc)
-        @Test("the tools take a state that is as deep as the hub saves")
+        @Test("the tools take a state that is as deep as the hub saves", .needs(.fullRun))
         func deepState() async throws {
             try await stage.run(release: "1", [Running.Tree.self]) { cluster in
                 try await cluster.hub[Running.Tree.self, "t"].grow(Limits.valueDepth / 2 - 1)
@@ -238,7 +238,8 @@ struct ToolCasesTests {
     }
 
     @Test(
-        "a secret that an edit has replaced is only in the state that was set aside", arguments: ["a", "b", "c", "d"])
+        "a secret that an edit has replaced is only in the state that was set aside", .needs(.fullRun),
+        arguments: ["a", "b", "c", "d"])
     func replacedSecret(key: String) async throws {
         try await stage.run(release: "1", on: ["a", "b"]) { cluster in
             let id = "Vault:\(key)"

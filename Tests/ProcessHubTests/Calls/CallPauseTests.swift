@@ -38,7 +38,7 @@ struct CallPauseTests {
         }
     }
 
-    @Test("a held call is never executed if its connection closes")
+    @Test("a held call is never executed if its connection closes", .needs(.fullRun))
     func connectionLost() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())

@@ -131,7 +131,7 @@ struct CastTests {
         }
     }
 
-    @Test("a task that outlives its turn keeps neither the turn's call chain nor its deadline")
+    @Test("a task that outlives its turn keeps neither the turn's call chain nor its deadline", .needs(.fullRun))
     func outliving() async throws {
         try await Pair.run(near: [Nested.self], far: [Nested.self]) { pair in
             try await pair.placeNear(Nested.self, id: "n", NoArguments())

@@ -244,7 +244,7 @@ struct EndingCallTests {
     }
 
     @Test(
-        "a call that never ends delays a restart or cold move by less than twice the shutdown time",
+        "a call that never ends delays a restart or cold move by less than twice the shutdown time", .needs(.fullRun),
         arguments: [true, false])
     func endlessCall(restarts: Bool) async throws {
         try await Cluster.run(2) {

@@ -202,7 +202,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("when a node leaves during calls, none hangs and each reports an accurate outcome")
+    @Test("when a node leaves during calls, none hangs and each reports an accurate outcome", .needs(.fullRun))
     func leaving() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())

@@ -66,7 +66,7 @@ struct TurnThreadTests {
         }
     }
 
-    @Test("remote calls never run on an event loop, however short their turns are")
+    @Test("remote calls never run on an event loop, however short their turns are", .needs(.fullRun))
     func noLoop() async throws {
         try await run { near, _ in
             let lodger = try near.process("r", as: Lodger.self)
@@ -74,7 +74,7 @@ struct TurnThreadTests {
         }
     }
 
-    @Test("no initializer runs on an event loop, whichever node asks for the child")
+    @Test("no initializer runs on an event loop, whichever node asks for the child", .needs(.fullRun))
     func initializers() async throws {
         try await Cluster.run(2, configure: { $0.processes = [Lodger.self] }) { cluster in
             for number in 0..<100 {
@@ -84,7 +84,7 @@ struct TurnThreadTests {
         }
     }
 
-    @Test("a process with an executor of its own keeps it, also for calls of other nodes")
+    @Test("a process with an executor of its own keeps it, also for calls of other nodes", .needs(.fullRun))
     func pinned() async throws {
         try await run { near, far in
             for hub in [near, far] {
@@ -94,7 +94,7 @@ struct TurnThreadTests {
         }
     }
 
-    @Test("a process that blocks its thread does not delay calls to others on the same connection")
+    @Test("a process that blocks its thread does not delay calls to others on the same connection", .needs(.fullRun))
     func blocked() async throws {
         try await run { near, far in
             let instance = try #require(far.node.calls.table.instance(ProcessID(hub: "h", child: "p")))

@@ -30,7 +30,9 @@ struct CombinationTests {
             ?? asked.split(separator: " ").map(String.init)
     }()
 
-    @Test("processes start, move, fail and stop as the guides say for their settings", .live, arguments: rows)
+    @Test(
+        "processes start, move, fail and stop as the guides say for their settings", .needs(.fullRun), .live,
+        arguments: rows)
     func story(values: String) async throws {
         let settings = try #require(Combination(naming: values), "a value is unknown")
         if settings.refusal == nil { try await Story(settings).tell() } else { try checkRefusal(settings) }

@@ -22,7 +22,7 @@ distributed actor Errand: Handover {
 
 @Suite("Processes that stop themselves", .live)
 struct SelfStopTests {
-    @Test("a run() that a handover cancels does not stop its process")
+    @Test("a run() that a handover cancels does not stop its process", .needs(.fullRun))
     func move() async throws {
         try await Cluster.run(2) {
             $0.processes = [Errand.self]

@@ -84,7 +84,7 @@ struct OwnershipTests {
         }
     }
 
-    @Test("a partial or missing answer blocks no other child")
+    @Test("a partial or missing answer blocks no other child", .needs(.fullRun))
     func badAnswers() async throws {
         let register = Register()
         register.change { state in

@@ -20,7 +20,7 @@ struct FailedSendHookTests {
 
     enum Interruption: CaseIterable { case move, stop, moveAndCrash }
 
-    @Test("it fires again only if a crash has cut it short", arguments: Interruption.allCases)
+    @Test("it fires again only if a crash has cut it short", .needs(.fullRun), arguments: Interruption.allCases)
     func once(through interruption: Interruption) async throws {
         let (reports, mayReturn) = (Occurrences(), Latch())
         try await withTestCluster(nodes: 2, store: .shared) {

@@ -81,7 +81,7 @@ struct BackfillTests {
         }
     }
 
-    @Test("it goes on where it was after crashes and a rollback")
+    @Test("it goes on where it was after crashes and a rollback", .needs(.fullRun))
     func interruptions() async throws {
         try await withTestCluster(nodes: 2, store: .shared) {
             $0.processes = [Patron.self]

@@ -167,7 +167,9 @@ struct HistoryTests {
         _ = try await hub.edit(id, of: Hero.kind, edit)
     }
 
-    @Test("each change has its origin, through sleeps, moves and crashes, and no other call leaves an entry")
+    @Test(
+        "each change has its origin, through sleeps, moves and crashes, and no other call leaves an entry",
+        .needs(.fullRun))
     func origins() async throws {
         try await run(nodes: 2) { cluster in
             var ada: Hero { cluster.hub[Hero.self, "ada"] }
@@ -229,7 +231,7 @@ struct HistoryTests {
         }
     }
 
-    @Test("pages of many calls at once join up")
+    @Test("pages of many calls at once join up", .needs(.fullRun))
     func pages() async throws {
         try await run { cluster in
             let ada = cluster.hub[Hero.self, "ada"]
@@ -313,7 +315,7 @@ struct HistoryTests {
     }
 
     @Test(
-        "a journal that is stopped in its sleep can be brought back, however old its entries are",
+        "a journal that is stopped in its sleep can be brought back, however old its entries are", .needs(.fullRun),
         arguments: [600, 7_000, 20_000], [nil, "42"])
     func sleepingJournal(seconds: Int, release: String?) async throws {
         try await run { cluster in
@@ -337,7 +339,9 @@ struct HistoryTests {
         }
     }
 
-    @Test("a release without a history leaves a gap, and a migration an entry that any release can show")
+    @Test(
+        "a release without a history leaves a gap, and a migration an entry that any release can show", .needs(.fullRun)
+    )
     func releases() async throws {
         try await run { cluster in
             try await cluster.hub[Hero.self, "ada"].earn(1)
@@ -361,7 +365,7 @@ struct HistoryTests {
         }
     }
 
-    @Test("a revert fixes exactly a release's victims, and keeps what has happened since")
+    @Test("a revert fixes exactly a release's victims, and keeps what has happened since", .needs(.fullRun))
     func revert() async throws {
         try await run { cluster in
             func hero(_ number: Int) -> Hero { cluster.hub[Hero.self, "\(number)"] }
@@ -439,7 +443,7 @@ struct HistoryTests {
     }
 
     @Test(
-        "a canary that shortens or removes a history deletes nothing that another member keeps",
+        "a canary that shortens or removes a history deletes nothing that another member keeps", .needs(.fullRun),
         arguments: [true, false])
     func canary(isRemoved: Bool) async throws {
         try await withTestCluster(nodes: 2, configure: setup(BriefHero.self)) { cluster in

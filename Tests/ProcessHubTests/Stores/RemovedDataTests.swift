@@ -54,7 +54,7 @@ struct RemovedDataTests {
     }
 
     @Test(
-        "no backup has it, and it leaves the store at a sleep or after a crash",
+        "no backup has it, and it leaves the store at a sleep or after a crash", .needs(.fullRun),
         arguments: [(TestStore.shared, false), (.shared, true), (.perNode, false)])
     func leaves(store: TestStore, crashes: Bool) async throws {
         let file = FileManager.default.temporaryDirectory.appending(path: "removed-\(UUID())")

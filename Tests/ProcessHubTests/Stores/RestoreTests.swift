@@ -261,7 +261,7 @@ extension RestoreTests {
     }
 
     @Test(
-        "a process goes on from its whole copy, and replaces the damaged one",
+        "a process goes on from its whole copy, and replaces the damaged one", .needs(.fullRun),
         arguments: FullRun.cases([Damage.journal, .record]), [0, 1])
     func heals(damage: Damage, disk: Int) async throws {
         let disks = [Disk(isShared: false), Disk(isShared: false)]

@@ -114,7 +114,7 @@ struct SleeperTests {
         }
     }
 
-    @Test("the remaining members restore the second copy of each state after a node is lost")
+    @Test("the remaining members restore the second copy of each state after a node is lost", .needs(.fullRun))
     func repair() async throws {
         let disks = (0..<3).map { _ in Disk(isShared: false) }
         let first = try await hub("a", disks[0], repairDelay: .zero)
@@ -135,6 +135,7 @@ struct SleeperTests {
 
     @Test(
         "a process does not start empty when the node that ran alone is lost soon after another joined",
+        .needs(.fullRun),
         arguments: [false, true])
     func onlyCopy(diverges: Bool) async throws {
         let first = try await hub("a", Disk(isShared: false), diverges: diverges)

@@ -100,7 +100,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("nodes wait for the store if none has the desired state, and may leave meanwhile")
+    @Test("nodes wait for the store if none has the desired state, and may leave meanwhile", .needs(.fullRun))
     func waits() async throws {
         let disk = Disk(isShared: true)
         let earlier = try await hub("a", disk)

@@ -231,7 +231,9 @@ struct StoreTests {
         }
     }
 
-    @Test("a state too large for the store is reported to callers that await the save; other states are kept")
+    @Test(
+        "a state too large for the store is reported to callers that await the save; other states are kept",
+        .needs(.fullRun))
     func oversized() async throws {
         let disks = Disks(1, areShared: true)
         let long = String(repeating: "long ", count: 3_000)

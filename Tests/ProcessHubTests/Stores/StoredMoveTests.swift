@@ -70,7 +70,7 @@ struct StoredMoveTests {
     }
 
     @Test(
-        "a reply that waits for the store is neither sent early nor failed by a move",
+        "a reply that waits for the store is neither sent early nor failed by a move", .needs(.fullRun),
         arguments: strategies.keys.sorted())
     func waitingReply(strategy: String) async throws {
         let store = HangingStore()
@@ -148,7 +148,8 @@ struct StoredMoveTests {
     }
 
     @Test(
-        "after the target of a move is lost, a newer saved state replaces the moved one", arguments: [2, 3],
+        "after the target of a move is lost, a newer saved state replaces the moved one", .needs(.fullRun),
+        arguments: [2, 3],
         [true, false])
     func lostTarget(nodes: Int, isShared: Bool) async throws {
         let (authority, shared) = (StallingAuthority(), Disk(isShared: true))

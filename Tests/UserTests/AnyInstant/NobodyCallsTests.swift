@@ -32,7 +32,7 @@ struct NobodyCallsTests {
         }
     }
 
-    @Test("a sleeper's timer fires, if its node crashes between the writes of its wake")
+    @Test("a sleeper's timer fires, if its node crashes between the writes of its wake", .needs(.fullRun))
     func wake() async throws {
         let steps = try await withCrashAtEverySave(logger: GuideCluster.logger) {
             let invoices = Logbook()
@@ -72,7 +72,9 @@ struct NobodyCallsTests {
         }
     }
 
-    @Test("the sends of a transaction arrive, if a node crashes between the writes that follow its commit")
+    @Test(
+        "the sends of a transaction arrive, if a node crashes between the writes that follow its commit",
+        .needs(.fullRun))
     func transaction() async throws {
         let steps = try await withCrashAtEverySave(logger: GuideCluster.logger) {
             let invoices = Logbook()

@@ -213,7 +213,7 @@ struct EntityReleaseTests {
     }
 
     @Test(
-        "a renamed type is refused until the old kind is declared, and a rollback never is",
+        "a renamed type is refused until the old kind is declared, and a rollback never is", .needs(.fullRun),
         arguments: FullRun.cases([TestStore.shared, .perNode]))
     func renamedType(store: TestStore) async throws {
         try await withTestCluster(nodes: 1, store: store, configure: { $0.processes = [First.self] }) { cluster in

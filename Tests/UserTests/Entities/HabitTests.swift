@@ -58,7 +58,7 @@ struct HabitTests {
 
     private func isLogged(_ words: String...) -> Bool { log.lines.contains { line in words.allSatisfy(line.contains) } }
 
-    @Test("each keeps its answered calls, and no other, through a throw, a sleep, a move and a crash")
+    @Test("each keeps its answered calls, and no other, through a throw, a sleep, a move and a crash", .needs(.fullRun))
     func habits() async throws {
         try await run(Habits.all) { cluster in
             func change<Kind: Habit>(_ kind: Kind.Type, to total: Int) async throws {

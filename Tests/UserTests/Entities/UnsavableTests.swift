@@ -124,7 +124,7 @@ struct UnsavableTests {
         }
     }
 
-    @Test("a process does not revert what it has acknowledged while it had no replica")
+    @Test("a process does not revert what it has acknowledged while it had no replica", .needs(.fullRun))
     func alone() async throws {
         try await withTestCluster(nodes: 1, configure: Keeping.replicas.configuration([Bush.self])) { cluster in
             let bush = cluster.hub[Bush.self, "a"]

@@ -116,7 +116,9 @@ struct UnsavedChangeTests {
         for error in [made, checked] { #expect(error?.message.contains("@Transient var balance") == true) }
     }
 
-    @Test("a task's late change is saved", arguments: ["timer", "clock", "read", "sleep", "move", "leave"])
+    @Test(
+        "a task's late change is saved", .needs(.fullRun),
+        arguments: ["timer", "clock", "read", "sleep", "move", "leave"])
     func lateChange(before event: String) async throws {
         try await run(Leaking.self) { cluster in
             try await cluster.hub[Leaking.self, "a"].addLater()

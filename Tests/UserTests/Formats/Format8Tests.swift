@@ -16,7 +16,7 @@ struct Format8Tests {
         }
     }
 
-    @Test("a directory keeps its checkpoints, halted backfills, secrets and unfinished erasures")
+    @Test("a directory keeps its checkpoints, halted backfills, secrets and unfinished erasures", .needs(.fullRun))
     func directory() async throws { try await kept(hasBackfill: true).directory(check) }
 
     @Test("a backup keeps its secrets and the keys of commands")

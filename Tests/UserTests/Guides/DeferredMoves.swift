@@ -10,7 +10,9 @@ import Testing
 struct DeferredMoveTests {
     typealias RoundGame = StateHandoverGuide.RoundGame
 
-    @Test("a drain waits for a process until it is ready or its limit has passed, and never beyond its own deadline")
+    @Test(
+        "a drain waits for a process until it is ready or its limit has passed, and never beyond its own deadline",
+        .needs(.fullRun))
     func drain() async throws {
         try await withTestCluster(nodes: 2, store: .shared, configure: { $0.processes = [RoundGame.self] }) { cluster in
             let games = ["ready", "limited", "stubborn"].map { cluster.hub[RoundGame.self, $0] }

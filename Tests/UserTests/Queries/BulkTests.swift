@@ -255,7 +255,9 @@ struct BulkTests {
         }
     }
 
-    @Test("an entity that stops matching while its page is erased stays", arguments: [TestStore.shared, .perNode])
+    @Test(
+        "an entity that stops matching while its page is erased stays", .needs(.fullRun),
+        arguments: [TestStore.shared, .perNode])
     func changedMeanwhile(store: TestStore) async throws {
         try await withTestCluster(nodes: 3, store: store) {
             $0.processes = [Case.self]

@@ -77,7 +77,7 @@ struct ExactImportTests {
         }
     }
 
-    @Test("a value that has one meaning is read")
+    @Test("a value that has one meaning is read", .needs(.fullRun))
     func values() async throws {
         let at = Date(timeIntervalSince1970: 1_772_616_600)
         let tenth = Decimal(199) / 10

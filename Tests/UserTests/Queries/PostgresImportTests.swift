@@ -96,7 +96,7 @@ struct PostgresImportTests {
         ]
     }
 
-    @Test("random rows of every type arrive as they were, through \\copy and through row_to_json")
+    @Test("random rows of every type arrive as they were, through \\copy and through row_to_json", .needs(.fullRun))
     func roundTrip() async throws {
         var dice = Dice(seed: 1)
         let rows = (0..<200).map { _ in dice.row() }

@@ -205,7 +205,8 @@ struct QueryTests {
         #endif
     }
 
-    @Test("without a limit, a query and a live list have all matches or fail, and `after:` makes pages")
+    @Test(
+        "without a limit, a query and a live list have all matches or fail, and `after:` makes pages", .needs(.fullRun))
     func whole() async throws {
         try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [Tally.self] }) {
             try await checkWhole(in: $0)

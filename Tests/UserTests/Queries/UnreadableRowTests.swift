@@ -74,7 +74,7 @@ struct UnreadableRowTests {
     }
 
     @Test(
-        "a list shows the other rows, says so and recovers, and a query throws",
+        "a list shows the other rows, says so and recovers, and a query throws", .needs(.fullRun),
         arguments: FullRun.cases([TestStore.shared, .none, .perNode]), Change.allCases)
     func scanned(store: TestStore, change: Change) async throws {
         try await withTestCluster(nodes: 2, store: store) {

@@ -60,7 +60,9 @@ struct ActivityRateTests {
 
     private let arrivals = Arrivals()
 
-    @Test("urgent activities go first, also after a restart, and the others get every fourth turn", arguments: [1, 6])
+    @Test(
+        "urgent activities go first, also after a restart, and the others get every fourth turn", .needs(.fullRun),
+        arguments: [1, 6])
     func urgent(senders: Int) async throws {
         let box = Letter.Box()
         try await withTestCluster(nodes: 1, store: .shared) {

@@ -74,7 +74,8 @@ struct CancelledWorkTests {
         }
     }
 
-    @Test("it is no success, and is made again", arguments: ["activity", "timer", "send", "shielded"])
+    @Test(
+        "it is no success, and is made again", .needs(.fullRun), arguments: ["activity", "timer", "send", "shielded"])
     func again(way: String) async throws {
         try await run { cluster, listener in
             _ = try await listener.begin(way)

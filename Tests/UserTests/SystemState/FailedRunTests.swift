@@ -154,7 +154,9 @@ struct FailedRunTests {
         }
     }
 
-    @Test("the last saved state replaces one that cannot be taken or applied", arguments: Setup.allCases, [-1, -2])
+    @Test(
+        "the last saved state replaces one that cannot be taken or applied", .needs(.fullRun),
+        arguments: Setup.allCases, [-1, -2])
     func damaged(setup: Setup, total: Int) async throws {
         try await withStation(setup) { cluster, station in
             _ = try await station.add(5)
@@ -166,7 +168,9 @@ struct FailedRunTests {
         }
     }
 
-    @Test("a restart keeps the state, and a fresh one only what is saved", arguments: Setup.allCases, [false, true])
+    @Test(
+        "a restart keeps the state, and a fresh one only what is saved", .needs(.fullRun), arguments: Setup.allCases,
+        [false, true])
     func fresh(setup: Setup, isPaused: Bool) async throws {
         try await withStation(setup) { cluster, station in
             try await cluster.hub.move("s", to: cluster.host(of: "s") == "a" ? "b" : "a")

@@ -29,7 +29,7 @@ struct JobTests {
     }
 
     @Test(
-        "a job runs once in the cluster, and a release changes and removes it",
+        "a job runs once in the cluster, and a release changes and removes it", .needs(.fullRun),
         arguments: FullRun.cases([TestStore.shared, .none]))
     func releases(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store) {
@@ -53,7 +53,7 @@ struct JobTests {
     }
 
     @Test(
-        "a canary's jobs run beside the old ones, end with its rollback, and come back with it",
+        "a canary's jobs run beside the old ones, end with its rollback, and come back with it", .needs(.fullRun),
         arguments: FullRun.cases([["v", "w"], []] as [[String]]), FullRun.cases([TestStore.shared, .none]))
     func canary(old: [String], store: TestStore) async throws {
         let new = ["p", "q", "r", "s"]
@@ -76,7 +76,7 @@ struct JobTests {
     }
 
     @Test(
-        "a job that a release without any has left out waits for its next time",
+        "a job that a release without any has left out waits for its next time", .needs(.fullRun),
         arguments: FullRun.cases([TestStore.shared, .perNode]), [false, true])
     func returns(store: TestStore, isAsleep: Bool) async throws {
         try await withTestCluster(nodes: 2, store: store) {
@@ -119,7 +119,7 @@ struct JobTests {
         }
     }
 
-    @Test("an attempt that hangs ends at the job's deadline, and later times are kept")
+    @Test("an attempt that hangs ends at the job's deadline, and later times are kept", .needs(.fullRun))
     func deadline() async throws {
         try await withTestCluster(nodes: 1, store: .shared) {
             $0.jobs = [

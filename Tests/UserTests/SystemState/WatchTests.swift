@@ -126,7 +126,7 @@ struct WatchTests {
         }
     }
 
-    @Test("a watcher that keeps moving misses no stop")
+    @Test("a watcher that keeps moving misses no stop", .needs(.fullRun))
     func moving() async throws {
         try await withTestCluster {
             $0.processes = [Pump.self, Warden.self]
@@ -210,7 +210,7 @@ struct WatchTests {
         }
     }
 
-    @Test("a method that throws becomes a dead letter, in an entity after ten attempts")
+    @Test("a method that throws becomes a dead letter, in an entity after ten attempts", .needs(.fullRun))
     func throwing() async throws {
         try await run { cluster in
             let pumps = try await cluster.pumps("upsetting", "calm")

@@ -71,7 +71,7 @@ struct CrashAtEverySaveTests {
         }
     }
 
-    @Test("an activity without its key charges twice after a crash before its answer is saved")
+    @Test("an activity without its key charges twice after a crash before its answer is saved", .needs(.fullRun))
     func chargesTwice() async throws {
         let failure = try await #require(throws: CrashFailure.self) {
             try await withCrashAtEverySave(logger: Logbook().logger) {
@@ -135,7 +135,9 @@ struct SlowMethodTests {
         return log.lines.filter { $0.contains("production would cancel") }
     }
 
-    @Test("a timer that sleeps for 7 s is warned of, unless its deadline is longer", arguments: [nil, 30])
+    @Test(
+        "a timer that sleeps for 7 s is warned of, unless its deadline is longer", .needs(.fullRun),
+        arguments: [nil, 30])
     func timer(seconds: Int?) async throws {
         let lines = try await warnings { porter, _ in try await porter.plan(deadline: seconds.map { .seconds($0) }) }
         #expect(lines.map { $0.hasSuffix("Porter:p nap() 5.0 seconds") } == (seconds == nil ? [true] : []), "\(lines)")

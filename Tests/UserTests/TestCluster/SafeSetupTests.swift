@@ -126,7 +126,7 @@ struct SafeSetupTests {
         }
     }
 
-    @Test("nodes that have left answer nothing without the one that went on alone")
+    @Test("nodes that have left answer nothing without the one that went on alone", .needs(.fullRun))
     func lastNode() async throws {
         try await withTestCluster(nodes: 3, store: .perNode) {
             $0.processes = [Clicks.self]
@@ -143,7 +143,7 @@ struct SafeSetupTests {
     }
 
     @Test(
-        "an empty node that reaches nobody waits, unless the cluster's size is chosen or reset",
+        "an empty node that reaches nobody waits, unless the cluster's size is chosen or reset", .needs(.fullRun),
         arguments: [Discovery.seeds(["127.0.0.1:1"]), .dns("localhost", port: 1)], [false, true])
     func emptyNode(discovery: Discovery, hasSize: Bool) async throws {
         let node = Node(name: "a", discovery: discovery, logger: Logbook().logger)

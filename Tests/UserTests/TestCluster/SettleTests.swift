@@ -47,7 +47,7 @@ private distributed actor Sprinter: Entity {
 struct SettleTests {
     enum Delay: CaseIterable { case slowStep, missedReceiver, crashedSender }
 
-    @Test("settle() returns only when a send has arrived", arguments: Delay.allCases)
+    @Test("settle() returns only when a send has arrived", .needs(.fullRun), arguments: Delay.allCases)
     func send(delay: Delay) async throws {
         let track = Track()
         track.isClosed.store(delay != .slowStep, ordering: .relaxed)

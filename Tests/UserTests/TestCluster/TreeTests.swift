@@ -134,6 +134,7 @@ struct TreeTests {
 
     @Test(
         "a restore brings a tree back, and refuses to lose a child or to bring one without its parent",
+        .needs(.fullRun),
         arguments: [TestStore.shared, .perNode])
     func restore(store: TestStore) async throws {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent("tree-\(UUID())").path
