@@ -31,7 +31,8 @@ struct SharedRequestTests {
         }
     }
 
-    @Test("a slider's commands need few requests, and run once and in order although answers are lost")
+    @Test(
+        "a slider's commands need few requests, and run once and in order although answers are lost", .needs(.fullRun))
     func slider() async throws {
         try await Site.run(limits: { $0.sharedTime = .seconds(600) }) { site throws in
             let requests = Shared(0)

@@ -59,7 +59,7 @@ struct FlowTests {
         await a.stop()
     }
 
-    @Test("a peer that falls silent is given up, one that is only idle is not")
+    @Test("a peer that falls silent is given up, one that is only idle is not", .needs(.fullRun))
     func silence() async throws {
         let a = try await TestNode.start("a") {
             $0.limits.silence = .seconds(6)

@@ -102,7 +102,7 @@ struct CommandLineTests {
         }
     }
 
-    @Test("a cluster port given as --url, and an admin port given as --seed, are explained once")
+    @Test("a cluster port given as --url, and an admin port given as --seed, are explained once", .needs(.fullRun))
     func wrongPorts() async throws {
         let (town, other) = (Town(), Town())
         let a = try await RunningNode("a", in: town)

@@ -46,7 +46,7 @@ struct DemoTests {
         #expect(try await demo.nodesAreGone())
     }
 
-    @Test("nodes whose parent was killed end by themselves")
+    @Test("nodes whose parent was killed end by themselves", .needs(.fullRun))
     func orphaned() async throws {
         let demo = try await RunningDemo("--seconds", "60", "--processes", "9", "--clients", "2")
         try await demo.untilNodesRun()

@@ -25,7 +25,9 @@ struct ErasingRoutesTests {
         }
     }
 
-    @Test("only the full-access token erases, and an erased dead letter shows nothing and is not retried")
+    @Test(
+        "only the full-access token erases, and an erased dead letter shows nothing and is not retried",
+        .needs(.fullRun))
     func erases() async throws {
         try await run { cluster, hub in
             try await hub.start(Desk.self, id: "ann").post(["secret"], to: hub.process("bob", as: Desk.self))

@@ -288,7 +288,7 @@ struct FailingWorkDrillTests {
         try await served
     }
 
-    @Test("top names an entity that a node cannot read in a query, a list, a move or a start")
+    @Test("top names an entity that a node cannot read in a query, a list, a move or a start", .needs(.fullRun))
     func unreadable() async throws {
         try await run { cluster, hub in
             _ = try await hub[Form.self, "found"].fill()

@@ -111,7 +111,9 @@ struct NodesTests {
         #expect(!log.contains(" is dead"), "\(log)")
     }
 
-    @Test("with a short shutdown time, a node whose members are silent leaves in order, and exits with code 0")
+    @Test(
+        "with a short shutdown time, a node whose members are silent leaves in order, and exits with code 0",
+        .needs(.fullRun))
     func shortShutdown() async throws {
         let town = Town()
         let nodes = try await three(in: town) { _ in ["--shutdown-time", "3"] }

@@ -114,7 +114,7 @@ struct OverviewTests {
         }
     }
 
-    @Test("a dead node is shown until it returns")
+    @Test("a dead node is shown until it returns", .needs(.fullRun))
     func returning() async throws {
         try await AdminCluster.run { cluster in
             let town = Town()
@@ -181,7 +181,7 @@ struct OverviewTests {
         }
     }
 
-    @Test("a process that has moved is counted once, and the tools show that it has given up")
+    @Test("a process that has moved is counted once, and the tools show that it has given up", .needs(.fullRun))
     func givingUp() async throws {
         try await AdminCluster.run(["a", "b"]) {
             $0.processes.append(Fragile.self)

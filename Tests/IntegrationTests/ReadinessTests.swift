@@ -100,7 +100,7 @@ struct ReadinessTests {
         }
     }
 
-    @Test("a node that alone cannot use the store is not ready, and says why")
+    @Test("a node that alone cannot use the store is not ready, and says why", .needs(.fullRun))
     func cannotSave() async throws {
         let store = BreakingStore()
         try await AdminCluster.run(["a", "b", "c"], configure: { $0.store = store.next() }) { cluster in

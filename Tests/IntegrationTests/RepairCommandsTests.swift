@@ -36,7 +36,9 @@ struct RepairCommandsTests {
         }
     }
 
-    @Test("a preview shows the purchase that a restore would take, and an edit keeps it and can be undone")
+    @Test(
+        "a preview shows the purchase that a restore would take, and an edit keeps it and can be undone",
+        .needs(.fullRun))
     func recipe() async throws {
         try await run { cluster, ada in
             let file = "\(cluster.directory.path)/file"

@@ -149,7 +149,7 @@ struct SecretTests {
         withExtendedLifetime(node) {}
     }
 
-    @Test("each step of a change from files meets the one before")
+    @Test("each step of a change from files meets the one before", .needs(.fullRun))
     func fromFiles() async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
         defer { try? FileManager.default.removeItem(atPath: folder) }

@@ -146,7 +146,7 @@ final class StoredCommandsTests: Sendable {
         }
     }
 
-    @Test("phub discards all states that have lost a fork, and shows arguments and labels")
+    @Test("phub discards all states that have lost a fork, and shows arguments and labels", .needs(.fullRun))
     func discardForked() async throws {
         let (a, b) = (try hub("a"), try hub("b", servesAdmin: false))
         try await a.node.run { [self] in

@@ -35,7 +35,7 @@ struct StrictDateTests {
         #expect(try DateText.date("0001-12-31 23:00:00-01 BC") == .distantPast)
     }
 
-    @Test("an edit, a condition and a time in the history refuse a day that does not exist")
+    @Test("an edit, a condition and a time in the history refuse a day that does not exist", .needs(.fullRun))
     func commands() async throws {
         try await AdminCluster.run(["a"]) {
             $0.processes.append(Visit.self)

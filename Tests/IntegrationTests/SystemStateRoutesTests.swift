@@ -242,7 +242,7 @@ struct SystemStateRoutesTests {
         }
     }
 
-    @Test("phub watch goes on at another node when its own is killed, and ends with the process")
+    @Test("phub watch goes on at another node when its own is killed, and ends with the process", .needs(.fullRun))
     func watch() async throws {
         let town = Town()
         let a = try await RunningNode("a", in: town, ["--weight", "0"])
@@ -265,7 +265,7 @@ struct SystemStateRoutesTests {
 
     @Test(
         "the Python and the JavaScript program work",
-        .needs(.python, .nodeJS))
+        .needs(.fullRun, .python, .nodeJS))
     func example() async throws {
         let script = URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "../../Examples/other-languages/run.sh")

@@ -19,7 +19,7 @@ struct TagCommandsTests {
         }
     }
 
-    @Test("restart and move change every process with the tag, and fail if they leave one out")
+    @Test("restart and move change every process with the tag, and fail if they leave one out", .needs(.fullRun))
     func changes() async throws {
         try await run { cluster, hub in
             #expect(try await cluster.phub("move", "--tag", "eu", "b").output == "3 moved\n")

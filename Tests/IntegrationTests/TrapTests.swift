@@ -43,7 +43,7 @@ import Testing
         }
 
         @Test(
-            "if memory may be corrupt, the process is named and nothing is handed over",
+            "if memory may be corrupt, the process is named and nothing is handed over", .needs(.fullRun),
             .serialized, arguments: [("double-free", SIGABRT), ("bad-access", SIGSEGV)])
         func corruptMemory(bug: String, signal: Int32) async throws {
             let folder = try Folder()
@@ -89,7 +89,7 @@ import Testing
             #expect(node.text.contains("the bug in detached") && !node.text.contains("a process trapped"))
         }
 
-        @Test("a node whose pool is blocked names the processes that block it")
+        @Test("a node whose pool is blocked names the processes that block it", .needs(.fullRun))
         func blocked() async throws {
             let folder = try Folder()
             let node = try await Misbehaving(in: folder, [:])

@@ -82,7 +82,7 @@ struct ToolCasesTests {
         }
     }
 
-    @Test("a misspelt kind is refused, and erasing nothing says so")
+    @Test("a misspelt kind is refused, and erasing nothing says so", .needs(.fullRun))
     func misspelt() async throws {
         try await stage.run(release: "1") { cluster in
             try await put(["ada"], in: "g", cluster)
@@ -168,7 +168,7 @@ struct ToolCasesTests {
         }
     }
 
-    @Test("after a rollback, a revert takes back a property that only the bad release has")
+    @Test("after a rollback, a revert takes back a property that only the bad release has", .needs(.fullRun))
     func unknownProperty() async throws {
         try await stage.run(release: "good") { try await put(["ada"], in: "g", $0) }
         try await stage.run(release: "bad", Other.kinds) { cluster in
@@ -215,7 +215,7 @@ struct ToolCasesTests {
         }
     #endif
 
-    @Test("a stopped entity comes back only with its secrets, or by force", arguments: [false, true])
+    @Test("a stopped entity comes back only with its secrets, or by force", .needs(.fullRun), arguments: [false, true])
     func lostSecrets(isForced: Bool) async throws {
         try await stage.run(release: "1") { cluster in
             try await cluster.call("Vault:v", "put", "g", "1234")

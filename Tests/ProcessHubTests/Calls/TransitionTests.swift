@@ -179,7 +179,9 @@ struct TransitionTests {
         }
     }
 
-    @Test("calls from terminate fail at once when all hosts leave, even if another member stays", arguments: [2, 3])
+    @Test(
+        "calls from terminate fail at once when all hosts leave, even if another member stays", .needs(.fullRun),
+        arguments: [2, 3])
     func hostsLeave(members: Int) async throws {
         try await run(members) { cluster, journal in
             try await pair(in: cluster, journal, staysForBoth: true)

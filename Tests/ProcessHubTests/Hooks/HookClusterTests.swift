@@ -70,7 +70,7 @@ struct HookClusterTests {
         return isAll.isSet
     }
 
-    @Test("a hook on each key, while a node is lost")
+    @Test("a hook on each key, while a node is lost", .needs(.fullRun))
     func crash() async throws {
         let journal = Journal()
         try await Cluster.run(3) { cluster in

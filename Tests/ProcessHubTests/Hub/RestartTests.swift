@@ -58,7 +58,7 @@ struct RestartTests {
         try await running(node) { try await body(hub) }
     }
 
-    @Test("a kind says how long its initializer may take when it is started again")
+    @Test("a kind says how long its initializer may take when it is started again", .needs(.fullRun))
     func startDeadline() async throws {
         try await hub { hub in
             let stubborn = try await hub.start(Stubborn.self, id: "s")

@@ -56,7 +56,9 @@ distributed actor Till: Replicated {
 
 @Suite("Copies that take over", .live)
 struct TakeoverTests {
-    @Test("a replica takes over with the last acknowledged state, even while it is applying an older one")
+    @Test(
+        "a replica takes over with the last acknowledged state, even while it is applying an older one",
+        .needs(.fullRun))
     func slowCopies() async throws {
         try await Cluster.run(2) {
             ($0.processes, $0.partition) = ([Ponderer.self], .divergence)
@@ -74,7 +76,7 @@ struct TakeoverTests {
         }
     }
 
-    @Test("a cordoned node keeps its replicas if no other node can hold them")
+    @Test("a cordoned node keeps its replicas if no other node can hold them", .needs(.fullRun))
     func cordoned() async throws {
         try await Cluster.run(2) {
             ($0.processes, $0.redundancy, $0.partition) = ([SlowToEnd.self], .replicated(2), .divergence)
@@ -107,7 +109,9 @@ struct TakeoverTests {
         }
     }
 
-    @Test("a start that keeps existing children recovers the state of a process whose node was just lost")
+    @Test(
+        "a start that keeps existing children recovers the state of a process whose node was just lost",
+        .needs(.fullRun))
     func keptStart() async throws {
         try await Cluster.run(2) {
             $0.processes = [SlowToEnd.self]

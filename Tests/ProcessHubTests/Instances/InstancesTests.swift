@@ -117,7 +117,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("a turn that asked for the stop and does not end is cancelled after the shutdown time")
+    @Test("a turn that asked for the stop and does not end is cancelled after the shutdown time", .needs(.fullRun))
     func ownStopOfATurnThatStays() async throws {
         try await Pair.run(near: [Subject.self], far: [Subject.self]) { pair in
             let script = Subject.Script()

@@ -163,7 +163,9 @@ struct MixedReleaseTests {
         }
     }
 
-    @Test("after a rollback, sends to a new method become dead letters once another send waits behind them")
+    @Test(
+        "after a rollback, sends to a new method become dead letters once another send waits behind them",
+        .needs(.fullRun))
     func absentMethod() async throws {
         let options = TestCluster.Options(logger: Logger(label: "quiet") { _ in SwiftLogNoOpLogHandler() })
         try await withTestCluster(nodes: 1, store: .shared, options: options) {

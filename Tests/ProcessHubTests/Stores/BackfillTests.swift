@@ -60,7 +60,7 @@ struct BackfillTests {
     }
 
     @Test(
-        "it waits for all members, and stays done through a rollback",
+        "it waits for all members, and stays done through a rollback", .needs(.fullRun),
         arguments: FullRun.cases([TestStore.shared, .perNode]))
     func releases(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store) { hub, node in

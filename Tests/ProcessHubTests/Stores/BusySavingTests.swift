@@ -82,7 +82,9 @@ struct BusySavingTests {
         }
     }
 
-    @Test("the last state of a cold move is accepted by a node whose call is waiting for the new instance")
+    @Test(
+        "the last state of a cold move is accepted by a node whose call is waiting for the new instance",
+        .needs(.fullRun))
     func coldMove() async throws {
         try await Cluster.run(2) {
             ($0.processes, $0.store, $0.migration) = ([SystemTarget.self], Disk(isShared: false), .coldSwap)

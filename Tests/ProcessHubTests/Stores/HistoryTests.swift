@@ -494,7 +494,7 @@ struct HistoryTests {
         }
     }
 
-    @Test("a revert takes few large states at a time")
+    @Test("a revert takes few large states at a time", .needs(.fullRun))
     func largeVictims() async throws {
         try await run { cluster in
             let keys = ["1", "2", "3"]

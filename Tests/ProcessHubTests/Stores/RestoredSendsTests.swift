@@ -221,7 +221,7 @@ extension RestoredSendsTests {
         }
     }
 
-    @Test("a declared child, its initializer and its run() reach the restored states")
+    @Test("a declared child, its initializer and its run() reach the restored states", .needs(.fullRun))
     func declared() async throws {
         try await withBank { _, _ in }
         try await withTestCluster(nodes: 2, store: .shared) {

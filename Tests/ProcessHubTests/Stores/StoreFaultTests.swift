@@ -81,7 +81,8 @@ struct StoreFaultTests {
         try hub.process("m", as: Meter.self, orStart: .init(), idle: .milliseconds(100))
     }
 
-    @Test("a node joins while a shared store is unavailable, and takes over from an up-to-date member")
+    @Test(
+        "a node joins while a shared store is unavailable, and takes over from an up-to-date member", .needs(.fullRun))
     func joins() async throws {
         let disk = Disk(isShared: true)
         let first = try await hub("a", disk)

@@ -131,7 +131,7 @@ struct StoreTests {
     }
 
     @Test(
-        "after all nodes restart, desired children return with their state and stopped ones do not",
+        "after all nodes restart, desired children return with their state and stopped ones do not", .needs(.fullRun),
         arguments: [true, false])
     func allGone(areShared: Bool) async throws {
         let disks = Disks(2, areShared: areShared)
@@ -208,7 +208,7 @@ struct StoreTests {
     }
 
     @Test(
-        "an on-demand child sleeps when idle and wakes with its state",
+        "an on-demand child sleeps when idle and wakes with its state", .needs(.fullRun),
         arguments: [true, false])
     func sleeps(areShared: Bool) async throws {
         let disks = Disks(2, areShared: areShared)

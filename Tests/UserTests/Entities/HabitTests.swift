@@ -124,7 +124,7 @@ struct HabitTests {
         }
     }
 
-    @Test("calls that have waited until they cannot finish are refused", arguments: [false, true])
+    @Test("calls that have waited until they cannot finish are refused", .needs(.fullRun), arguments: [false, true])
     func burst(isLocal: Bool) async throws {
         try await run([Slow.self]) { cluster in
             // If the machine stalls, the refusals come after the deadline, and their callers rightly do not know the

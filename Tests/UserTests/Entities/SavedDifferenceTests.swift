@@ -174,7 +174,7 @@ struct SavedDifferenceTests {
         }
     }
 
-    @Test("a state that is too large for a transaction is so too while it is saved as differences")
+    @Test("a state that is too large for a transaction is so too while it is saved as differences", .needs(.fullRun))
     func tooLarge() async throws {
         try await Stage.run(size: 1_000_000, transacts: true) { stage in
             let error = await #expect(throws: HubError.self) {

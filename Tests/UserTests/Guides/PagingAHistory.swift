@@ -56,6 +56,7 @@ struct PagingAHistoryTests {
 
     @Test(
         "every line can be read once and in order, and the room drops a full page, despite a crash in between",
+        .needs(.fullRun),
         arguments: [CrashStep.before(save: 1, of: "HistoryPage:tea/0"), .after(save: 1, of: "HistoryPage:tea/0")])
     func pages(step: CrashStep) async throws {
         try await withCrashAtEverySave(only: step, logger: GuideCluster.logger) {

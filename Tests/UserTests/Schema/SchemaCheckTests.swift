@@ -195,7 +195,7 @@ final class SchemaCheckTests: Sendable {
         }
     }
 
-    @Test("a rollback works exactly where the check has passed", arguments: 0..<3)
+    @Test("a rollback works exactly where the check has passed", .needs(.fullRun), arguments: 0..<3)
     func rollbacks(row: Int) async throws {
         let rows: [(old: any Shelf.Type, new: any Shelf.Type, last: String?)] = [
             (First.self, TopLevel.self, "aa 3"), (First.self, Renamed.self, nil),

@@ -106,7 +106,9 @@ struct SystemStateEdgeTests {
         }
     }
 
-    @Test("a sender stays awake while its receiver keeps throwing, and reports the send after it was stopped")
+    @Test(
+        "a sender stays awake while its receiver keeps throwing, and reports the send after it was stopped",
+        .needs(.fullRun))
     func stoppedSender() async throws {
         let log = Logbook()
         try await Keeping.sharedStore.run([Purse.self], log: log) { cluster in

@@ -58,7 +58,7 @@ struct TimerTests {
     }
 
     @Test(
-        "a timer wakes a sleeper after all nodes have crashed",
+        "a timer wakes a sleeper after all nodes have crashed", .needs(.fullRun),
         arguments: FullRun.cases([Keeping.sharedStore, .directories]))
     func sleeper(keeping: Keeping) async throws {
         let log = Logbook()

@@ -72,7 +72,9 @@ struct NewArgumentsTests {
         try await cluster.hub.process("t", as: PricedTill.self).show()
     }
 
-    @Test("no call is lost while updates succeed and fail", arguments: [TestStore.none, .shared, .perNode])
+    @Test(
+        "no call is lost while updates succeed and fail", .needs(.fullRun),
+        arguments: [TestStore.none, .shared, .perNode])
     func calls(store: TestStore) async throws {
         try await withTill(store: store) { cluster, till in
             try await withThrowingTaskGroup(of: Void.self) { group in

@@ -65,7 +65,9 @@ struct TreeTests {
         }
     }
 
-    @Test("the children of a temporary parent end when it loses its node", arguments: [TestStore.none, .shared])
+    @Test(
+        "the children of a temporary parent end when it loses its node", .needs(.fullRun),
+        arguments: [TestStore.none, .shared])
     func orphans(store: TestStore) async throws {
         try await withTestCluster(store: store, configure: { $0.processes = [Tally.self] }) { cluster in
             try await cluster.hub.start(Tally.self, id: "z", restart: .temporary)
