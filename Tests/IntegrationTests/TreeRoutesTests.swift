@@ -23,7 +23,9 @@ struct TreeRoutesTests {
                 Child(Counter.self, id: "first", .init(), parent: "root"),
             ]
             try await cluster.hubs[0].start(tree).result.get()
-            let expected = ["root": Shown(children: ["first", "second"], childCount: 2), "first": Shown(parent: "root")]
+            let expected = [
+                "root": Shown(children: ["first", "second"], childCount: 2), "first": Shown(parent: "root"),
+            ]
             for (id, shown) in expected {
                 let text = try await cluster.send(.GET, "/v1/processes/\(id)").text
                 #expect(try JSONDecoder().decode(Shown.self, from: Data(text.utf8)) == shown)
