@@ -201,14 +201,34 @@
             try await b.run("commit")
         }
 
-        @Test("a save sees the successor's fence or the successor sees the save, however they race", .live)
+        @Test("a save is refused while a successor's fence is being written, although it cannot see that fence", .live)
+        func saveDuringFence() async throws {
+            let (a, b) = try await sessions(.direct)
+            let save = PostgresTests.state("x", 1, [2])
+            _ = try await a.store.write([record, fence(1)])
+            try await b.run("begin")
+            _ = try await b.store.write([fence(2)])
+            let result = try await a.store.write([save], reading: [fence(1).key])
+            #expect(result.refused == [save.key] && result.found.isEmpty)
+            #expect(try await a.store.read([fence(1).key]) == [fence(1)])
+            try await b.run("commit")
+            #expect(try await b.store.read([save.key]) == [record])
+        }
+
+        @Test("a save is refused, sees the successor's fence or is seen by the successor, however they race", .live)
         func saveRacesFence() async throws {
             let (a, b) = try await sessions(.direct)
             for round in UInt64(1)...120 {
                 let (save, successor) = (PostgresTests.state("x", round), fence(round + 1))
-                async let fences = write(save, thenRead: successor.key, in: a.store, isCombined: round % 3 != 0)
-                let states = try await write(successor, thenRead: save.key, in: b.store, isCombined: round % 3 != 1)
-                #expect(try await fences == [successor] || states == [save])
+                async let states = write(successor, thenRead: save.key, in: b.store, isCombined: round % 3 != 1)
+                let saved = try await a.store.write([save], reading: round % 3 != 0 ? [successor.key] : [])
+                let fences = saved.found.isEmpty ? try await a.store.read([successor.key]) : saved.found
+                let isSeen = try await states == [save]
+                if saved.refused.isEmpty {
+                    #expect(fences == [successor] || isSeen)
+                } else {
+                    #expect(try await a.store.read([save.key]) != [save])
+                }
             }
         }
 
