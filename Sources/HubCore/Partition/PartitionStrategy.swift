@@ -12,8 +12,8 @@
 /// }
 /// ```
 ///
-/// A side without quorum starts nothing and seals its processes until quorum returns. They keep their state, but their
-/// bodies are cancelled, and calls fail with ``HubError/Code/partitioned`` without being executed.
+/// A side without quorum starts nothing and suspends its processes until quorum returns. They keep their state, but
+/// their bodies are cancelled, and calls fail with ``HubError/Code/partitioned`` without being executed.
 public protocol PartitionStrategy: Sendable {
     /// Hooks that are registered while the hub uses this strategy; none by default.
     var hooks: [Hook] { get }

@@ -29,9 +29,8 @@ extension Hub {
     ///   - kind: only processes of this kind.
     ///   - last: the last id of the previous page; `nil` for the first page.
     ///   - limit: the size of a page. A shorter page is the last.
-    /// - Throws: ``HubError``: ``HubError/Code/invalidConfiguration`` if the store lacks
-    ///   ``HubStore/states(of:after:limit:)``, and ``HubError/Code/notStored`` if it cannot be read or members that may
-    ///   have states are missing.
+    /// - Throws: ``HubError`` with ``HubError/Code/notStored`` if the store cannot be read, or members that may have
+    ///   states are missing.
     public func stored(
         kind: ProcessKind? = nil, after last: ChildID? = nil, limit: Int = 1_000
     ) async throws(HubError) -> [StoredProcess] {

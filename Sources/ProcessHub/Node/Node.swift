@@ -69,14 +69,12 @@ public final class Node: Service, Home {
     ///   - status: where the node keeps a file for `phub nodes`; by default it keeps none.
     ///   - callDeadline: the timeout for calls made on this node outside ``withCallDeadline(_:isolation:_:)``; must be
     ///     positive. A local turn that runs longer is logged.
-    ///   - turnsOnEventLoops: ignored, so omit it. Process code never runs on an event loop.
     ///   - logger: where the node and its hubs log.
     public init(
         name: NodeName, listen: Listen = .loopback(0), advertise: String? = nil, discovery: Discovery = .none,
         cluster: ClusterName = "default", tls: TLS? = nil, network: Network = .sameRegion,
         traits: NodeTraits = NodeTraits(), status: StatusDirectory? = nil,
-        callDeadline: Duration = Node.defaultCallDeadline, turnsOnEventLoops: Bool = true,
-        logger: Logger = Logger(label: "ProcessHub")
+        callDeadline: Duration = Node.defaultCallDeadline, logger: Logger = Logger(label: "ProcessHub")
     ) {
         var logger = logger
         logger[metadataKey: "node"] = "\(name)"

@@ -54,8 +54,7 @@ struct TurnThreadTests {
         _ body: @Sendable @escaping (_ near: Hub, _ far: Hub) async throws -> Void
     ) async throws {
         let a = testNode("near")
-        let b = Node(
-            name: "far", cluster: testCluster, callDeadline: timeout, turnsOnEventLoops: true, logger: quietLogger())
+        let b = Node(name: "far", cluster: testCluster, callDeadline: timeout, logger: quietLogger())
         let near = try Hub("h", on: a) { $0.processes = [Lodger.self, Pinned.self] }
         let far = try Hub("h", on: b) { $0.processes = [Lodger.self, Pinned.self] }
         try await running(a, b) {
