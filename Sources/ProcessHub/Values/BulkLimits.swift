@@ -12,11 +12,12 @@ package enum BulkLimits {
     static let lineBytes = 8 << 20
     /// How many bad lines or entities an error names.
     static let namedFaults = 20
-    /// How many entities one step of an erasure records and erases.
-    static let erasedPage = 200
+    /// How many entities one step of an erasure records and erases. It is over twice as many as are erased at a time,
+    /// so that a step notices a fault of the cluster before it has tried them all.
+    static let erasedPage = 500
     /// How many entities are imported or erased at a time. They share the store's statements, and other calls wait
     /// behind no more than these.
-    static let concurrency = (imports: 128, erasures: 64)
+    static let concurrency = (imports: 128, erasures: 200)
     /// How long the work on one entity is repeated while the cluster is overloaded or loses a node.
     static let patience: Duration = .seconds(30)
     /// How long one step of an erasure waits for the sends and activities of its entities.

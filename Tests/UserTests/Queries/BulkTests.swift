@@ -263,9 +263,9 @@ struct BulkTests {
             $0.processes = [Case.self]
         } body: { cluster throws in
             let hub = cluster.hub
-            // "z" comes last, and 64 are erased at a time.
-            for key in (0..<64).map(String.init) + ["z"] { try await hub[Case.self, key].mark("closed") }
-            #expect(try await hub.query(Case.self).where(\.status == "closed").eraseAll() == 64)
+            // "z" comes last, and 200 are erased at a time.
+            for key in (0..<200).map(String.init) + ["z"] { try await hub[Case.self, key].mark("closed") }
+            #expect(try await hub.query(Case.self).where(\.status == "closed").eraseAll() == 200)
             #expect(try await hub.query(Case.self).keys().items == ["z"])
         }
     }
