@@ -58,10 +58,21 @@ enum Running {
             try await send(to: context.hub[Item.self, "sink"]) { [text = state.text] in try await $0.refuse(text) }
         }
 
+        distributed func ended(_ text: String, _: ProcessEnd) {}
+
+        distributed func observe(_ post: Post) async throws {
+            try await watch(post) { [text = state.text] in try await $0.ended(text, $1) }
+        }
+
         distributed func lead(_ key: String) async throws {
             try await include(context.hub[Item.self, key]) { try await $0.bump() }
             state.filler = "led"
         }
+    }
+
+    /// What an entity can watch.
+    distributed actor Post: HubProcess {
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     }
 
     distributed actor Vault: Entity {
@@ -133,7 +144,7 @@ enum Running {
         distributed func grow(_ generations: Int) { for _ in 0..<generations { state = State(children: [state]) } }
     }
 
-    static let kinds: [any HubProcess.Type] = [Item.self, Vault.self, Book.self, Ticket.self, Moved.self]
+    static let kinds: [any HubProcess.Type] = [Item.self, Vault.self, Book.self, Ticket.self, Moved.self, Post.self]
 }
 
 /// The kinds of the release that was rolled back, or that has come before.

@@ -24,7 +24,7 @@ import Testing
 /// The columns.
 enum Feature: String, CaseIterable, Sendable {
     case timers, sends, activities, keys, events, liveLists, secrets, unknownProperties, migration, unreadable
-    case journal, expiry, stopped, asleep, transaction, large, oddID, setAside, differences, checkpoints
+    case journal, expiry, stopped, asleep, transaction, large, oddID, setAside, differences, checkpoints, watches
 
     var kind: ProcessKind {
         switch self {
@@ -72,6 +72,9 @@ enum Feature: String, CaseIterable, Sendable {
             case .checkpoints:
                 try await item.draft()
                 try await eventually { !cell.stage.records(with: "draft of \(text)").isEmpty }
+            case .watches:
+                _ = try await hub.start([Child(Running.Post.self, id: "post")], options: .init(existing: .keep)).result
+                try await item.observe(hub.process("post", as: Running.Post.self))
             case .keys: _ = try await withIdempotencyKey("k") { try await item.echo(text) }
             case .events: try await item.announce()
             case .stopped: try await hub.stop(cell.subject)
@@ -299,6 +302,11 @@ struct MatrixCell: Sendable, CustomStringConvertible {
         if tool == .export { try checkExport(said: result.output) }
         if [.erase, .eraseMatches].contains(tool) { #expect(stage.records(with: text).isEmpty, comment) }
         if feature == .checkpoints { checkCheckpoint(said: result.output) }
+        if feature == .watches, after[0] != nil {
+            // The backup is from before the watch.
+            let watched = try await cluster.hub.pending(of: subject).watches.map(\.id)
+            #expect(watched == (tool == .restore ? [] : ["post"]), comment)
+        }
         guard [.secrets, .migration].contains(feature) else { return }
         if [.edit, .asOf, .putBack].contains(tool) {
             #expect(!stage.records(with: text).contains { $0.hub == StoredForm.asides(of: "demo") }, comment)
@@ -322,7 +330,7 @@ struct MatrixCell: Sendable, CustomStringConvertible {
         #expect(lines.allSatisfy { $0.hasSuffix(#""stateVersion":\#(feature == .migration ? 2 : 1)}"#) }, "\(self)")
         let lacks: [Feature: String] = [
             .timers: "timers: 1", .activities: "activities: 1", .checkpoints: "activities: 1",
-            .large: "again: \(subject)",
+            .watches: "timers: 1", .large: "again: \(subject)",
         ]
         #expect(lacks[feature].map(output.contains) ?? (output == "\(lines.count) exported\n"), "\(self): \(output)")
     }
