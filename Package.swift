@@ -420,7 +420,7 @@ let package = Package(
             ],
             exclude: [
                 "Formats/Format2", "Formats/Format3", "Formats/Format4", "Formats/Format5", "Formats/Format6",
-                "Formats/Format7", "Formats/Format8", "Formats/Format1", "SystemState/Format2",
+                "Formats/Format7", "Formats/Format8", "Formats/Format9", "Formats/Format1", "SystemState/Format2",
             ],
             packageAccess: false),
     ]
