@@ -8,8 +8,8 @@ package enum Once: Hashable, Sendable {
     /// A call with an idempotency key. The fingerprint is a hash of its method and arguments.
     case key(String, fingerprint: UInt64, KeyTerms = KeyTerms())
     /// A send. With `wantsAnswer`, the receiver keeps the result or the registered error for duplicates. See
-    /// ``SavedSend/firstID``.
-    case send(SendID, wantsAnswer: Bool = false, firstID: SendID? = nil)
+    /// ``SavedSend/firstID`` and ``SavedSend/previous``.
+    case send(SendID, wantsAnswer: Bool = false, firstID: SendID? = nil, previous: UInt64? = nil)
     /// Runs nothing: the receiver may forget this send, and the earlier ones from the same sending instance.
     case forget(SendID)
     /// A call whose result is preceded by the cursor of the last event that it reflects. With `namesPublisher`, a
@@ -35,8 +35,11 @@ package enum Once: Hashable, Sendable {
     package var isDeduplicated: Bool { if case .cursor = self { false } else { true } }
 
     package var wantsAnswer: Bool {
-        if case .send(_, let wants, _) = self { wants } else { !awaitsCommit || self == .activity }
+        if case .send(_, let wants, _, _) = self { wants } else { !awaitsCommit || self == .activity }
     }
+
+    /// Whether this is a send that may run only right after the one before it.
+    package var isPipelined: Bool { if case .send(_, _, _, _?) = self { true } else { false } }
 }
 
 /// The owner of an idempotency key, and when the key was created. Each is 0 if the caller or an earlier release did not

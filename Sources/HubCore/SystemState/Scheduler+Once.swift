@@ -15,11 +15,15 @@ internal import DequeModule
 extension Scheduler {
     /// Decides whether a call runs, or is a duplicate. Call this as its turn begins, and ``finish(_:keeping:at:)``
     /// before the turn ends if the verdict is `run`.
-    package mutating func admit(_ once: Once, at wall: WallTime) -> Verdict {
+    ///
+    /// - Parameter allowsPipelined: see ``CallPriority/allowsPipelinedSend(at:)``.
+    package mutating func admit(_ once: Once, allowsPipelined: Bool = true, at wall: WallTime) -> Verdict {
         if once.awaitsCommit { wantsCommit = true }
         if let verdict = state.verdict(on: once, at: wall) { return verdict }
         switch once {
         case .cursor, .activity: return .run
+        case .send(let id, _, _, let previous?):
+            guard allowsPipelined, state.hasJustRun(SendID(id.producer, previous)) else { return .notNext }
         case .send: break
         case .key(_, _, let terms):
             let horizon = max(state.digests.horizon, wall.later(by: .zero - settings.keys.time))
@@ -51,7 +55,7 @@ extension Scheduler {
             answer.request = terms.request
             record(.key(state.name(of: key, terms, at: wall), answer))
             forgetKeys(at: wall)
-        case .send(let id, let wantsAnswer, _):
+        case .send(let id, let wantsAnswer, _, _):
             guard !reply.isFailure || (wantsAnswer && fits) else { return }
             // An outbox drainer keeps no receipt: what it is sent is idempotent, and a receipt would only prolong its
             // life.
@@ -195,7 +199,7 @@ extension SystemState {
             }
             guard let digest = digest(of: name, at: wall) else { return nil }
             return digest.fingerprint == UInt32(truncatingIfNeeded: fingerprint) ? .answer(.gone) : .mismatch
-        case .send(let id, _, _):
+        case .send(let id, _, _, _):
             guard let receipt = received[id.producer], receipt.number >= id.number else { return nil }
             return .answer(.whole(receipt.number == id.number ? receipt.answer ?? .empty : .empty))
         }
@@ -221,7 +225,7 @@ extension Once {
     fileprivate var subject: Once {
         switch self {
         case .key(let key, _, _): .key(key, fingerprint: 0)
-        case .send(let id, _, _): .send(id)
+        case .send(let id, _, _, _): .send(id)
         case .forget, .cursor, .activity: self
         }
     }

@@ -2,7 +2,8 @@
 
 internal import DequeModule
 
-// Delivers a process's outbox. The sends to one receiver form a *lane*, and are delivered in order, one at a time.
+// Delivers a process's outbox. The sends to one receiver form a *lane*, and are delivered in order.
+// `Scheduler+Pipelines.swift` lets several of them leave together.
 //
 // A *commit* is a save that all replicas and stores have acknowledged; commits have rising *serial* numbers. A send
 // that is *given up* (`abandoned`) is reported to the application's hook and becomes a dead letter, unless it has a
@@ -89,6 +90,10 @@ struct OutboxRelay: Sendable {
     /// The lanes that back off because their receiver's method threw. Ordered by ``WallTime``, as is `ended`.
     var failed = DueQueue<Receiver>()
     var lanes: [Receiver: Lane] = [:]
+    var pipelines: [Receiver: LanePipeline] = [:]
+    /// How many sends are in flight behind the first of their lanes. They do not count in `underWay`, so that the
+    /// pipelines to slow receivers cannot block other lanes.
+    var pipelined = 0
     /// Since when attempts have found that no member has a method, and when the last one did. The lanes share this, so
     /// that many sends of one method do not each wait anew. It has at most one entry for each method of the outbox.
     var absentMethods: [MethodName: (since: WallTime, last: Instant)] = [:]
@@ -126,11 +131,14 @@ struct OutboxRelay: Sendable {
     init(after old: OutboxRelay) {
         lastNumber = old.lastNumber
         underWay = old.underWay
+        pipelined = old.pipelined
         reports = old.reports
     }
 
     /// Whether deliveries are in progress. Retries to an unreachable receiver do not count, because they may never end.
-    var isWorking: Bool { underWay > 0 || !ready.isEmpty || lanes.values.contains { $0.unknownMisses > 0 } }
+    var isWorking: Bool {
+        underWay + pipelined > 0 || !ready.isEmpty || lanes.values.contains { $0.unknownMisses > 0 }
+    }
 
     mutating func unpark() {
         ready += parked
@@ -160,11 +168,10 @@ struct OutboxRelay: Sendable {
     }
 }
 
-// A send leaves after the sender has committed it, and the next send of its lane after the receiver has committed this
-// one. To drop duplicates, the receiver remembers the last number from each *producer* (sending instance). It is told
-// to forget that number once no instance can repeat the send. To bound that time, an attempt begins only within
-// `Limits.sendConfirmation` of a commit, which a replaced instance cannot get. Both clocks are checked, because the
-// wall clock can run ahead, as in a test cluster.
+// A send leaves after the sender has committed it, and ends when the receiver has. To drop duplicates, the receiver
+// remembers the last number from each *producer* (sending instance). It is told to forget that number once no instance
+// can repeat the send. To bound that time, an attempt begins only within `Limits.sendConfirmation` of a commit, which a
+// replaced instance cannot get. Both clocks are checked, because the wall clock can run ahead, as in a test cluster.
 extension Scheduler {
     package mutating func send(
         _ call: SavedCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, deadline: Duration? = nil,
@@ -291,6 +298,8 @@ extension Scheduler {
 
     /// Adds a lane's first send to `step`, or puts the lane into the queue for what it still waits for.
     private mutating func attempt(_ send: SavedSend, _ step: inout Step, at now: Instant, wall: WallTime) {
+        // The end of the lane's pipeline resumes it.
+        if relay.pipelines[send.receiver]?.sends.isEmpty == false { return }
         var send = send
         if relay.isLeaving, send.abandoned == nil {
             send.abandoned = .unknown
@@ -323,7 +332,7 @@ extension Scheduler {
         relay.underWay += 1
         guard send.abandoned != nil else {
             relay.attempts.insert(send.id)
-            return step.sends.append(send)
+            return step.sends += [send] + beginPipeline(behind: send)
         }
         var all = [send] + (state.sends[send.receiver] ?? []).dropFirst().prefix { $0.abandoned != nil }
         if !callsBack { for index in all.indices { all[index].then = nil } }
@@ -340,6 +349,11 @@ extension Scheduler {
     /// Whether another instance may have delivered the send.
     private func mayHaveRun(_ send: SavedSend) -> Bool {
         send.id.producer != producer && !relay.untried.contains(send.id)
+    }
+
+    /// Whether the send may have run before it became the first of its lane.
+    private func isInDoubt(_ send: SavedSend) -> Bool {
+        mayHaveRun(send) || relay.pipelines[send.receiver]?.hasDoubt(about: send.id) == true
     }
 
     /// Until when a replaced instance, as on a node that is cut off, may still deliver the send; `nil` if none has it.
@@ -383,22 +397,28 @@ extension Scheduler {
             if send.abandoned == nil, !ending.isFrozen { abandon(send) }
             return true
         }
-        let fresh = OutboxRelay.Lane(mayHaveRun: mayHaveRun(send))
+        let fresh = OutboxRelay.Lane(mayHaveRun: isInDoubt(send))
         relay.lanes[send.receiver, default: fresh].isDropped = true
         return true
     }
 
-    /// Handles the outcome of one attempt: removes the send, schedules its retry, or gives it up.
+    /// Handles the outcome of one attempt.
     package mutating func delivered(_ send: SavedSend, _ delivery: Delivery, at now: Instant, wall: WallTime) {
-        relay.underWay -= 1
+        if send.previous == nil { relay.underWay -= 1 } else { relay.pipelined -= 1 }
         if ending.isFrozen { return }
         relay.retries.remove(send.id)
         relay.attempts.remove(send.id)
+        if collect(delivery, of: send, at: now, wall: wall) || send.previous != nil { return }
+        conclude(send, delivery, at: now, wall: wall)
+    }
+
+    /// Removes the first send of a lane after an attempt, schedules its retry, or gives it up.
+    mutating func conclude(_ send: SavedSend, _ delivery: Delivery, at now: Instant, wall: WallTime) {
         let receiver = send.receiver
         guard var failures = state.sends[receiver]?.first.flatMap({ $0.id == send.id ? $0.failures : nil }) else {
             return
         }
-        var lane = relay.lanes[receiver] ?? OutboxRelay.Lane(mayHaveRun: mayHaveRun(send))
+        var lane = relay.lanes[receiver] ?? OutboxRelay.Lane(mayHaveRun: isInDoubt(send))
         var isGivenUp = false
         var count = 1
         var isDropped = lane.isDropped
@@ -461,7 +481,7 @@ extension Scheduler {
         let last = isOrphan ? UInt64.max : committed?.sends ?? 0
         let alike = state.sends[first.receiver]?.prefix(lane.sendsAtFirstUnknown).prefix { send in
             send.start == first.start && send.id.producer == first.id.producer
-                && (send.id.producer != producer || send.id.number <= last) && mayHaveRun(send) == lane.mayHaveRun
+                && (send.id.producer != producer || send.id.number <= last) && isInDoubt(send) == lane.mayHaveRun
         }
         return max(1, alike?.count ?? 1)
     }
@@ -532,10 +552,12 @@ extension Scheduler {
             relay.watch(ended)
         }
         relay.lanes[send.receiver] = nil
-        guard goesOn, let next = state.sends[send.receiver]?.first else { return }
+        guard let next = state.sends[send.receiver]?.first else { return relay.pipelines[send.receiver] = nil }
+        guard goesOn else { return }
+        countSendAlone(to: send.receiver)
         // The receiver keeps only its last answer, so the next send waits until this answer is committed.
         if send.then != nil, !send.isActivity {
-            relay.lanes[send.receiver] = OutboxRelay.Lane(mayHaveRun: mayHaveRun(next), serial: lastSerial + 1)
+            relay.lanes[send.receiver] = OutboxRelay.Lane(mayHaveRun: isInDoubt(next), serial: lastSerial + 1)
         }
         resume(send.receiver)
     }

@@ -133,7 +133,7 @@ extension Scheduler {
             // outcome.
             message.isUntried =
                 relay.lanes.removeValue(forKey: send.receiver)?.mayHaveRun != true && send.id.producer == producer
-                && !relay.attempts.contains(send.id)
+                && !relay.attempts.contains(send.id) && relay.pipelines[send.receiver]?.hasDoubt(about: send.id) != true
             if send.isActivity { message.isUntried = send.failures.count == 0 }
             noteLostAnswer(of: send)
             pendingMessages.append(.send(message))
@@ -173,7 +173,7 @@ extension Scheduler {
     /// Whether the outbox drainer must be asked about a send even if nothing shows a stop. The send is so old that a
     /// store may have deleted the tombstone, as after a late restore.
     package func needsDrainer(toJudge once: Once, at wall: WallTime) -> Bool {
-        guard case .send(let id, _, _) = once, settings.hasCopies, !hasAskedDrainer else { return false }
+        guard case .send(let id, _, _, _) = once, settings.hasCopies, !hasAskedDrainer else { return false }
         let horizon = TimerIndexEntry.time(of: wall.later(by: .zero - Limits.trustedTombstone))
         // The shift turns a stamp's time into milliseconds.
         return id.producer.time >> 16 < horizon && state.verdict(on: once, at: wall) == nil

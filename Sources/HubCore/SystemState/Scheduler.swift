@@ -57,7 +57,8 @@ package struct Scheduler: Sendable {
         /// The due timers. Run a turn for each, with ``Scheduler/admit(timer:)`` and then
         /// ``Scheduler/fired(_:error:began:next:at:)`` inside it.
         package var timers: [SavedTimer] = []
-        /// The sends to deliver. Call each receiver, and report with ``Scheduler/delivered(_:_:at:wall:)``.
+        /// The sends to deliver. Call each receiver, and report with ``Scheduler/delivered(_:_:at:wall:)``. A
+        /// send with ``SavedSend/previous`` should leave right after the one before it in this list.
         package var sends: [SavedSend] = []
         /// The sends that were given up, grouped by receiver. Tell the hooks of those without a call-back, and then
         /// call ``Scheduler/reported(_:at:)``.
@@ -101,6 +102,8 @@ package struct Scheduler: Sendable {
         case expired
         /// The key is new and has no time of birth, and the process can remember no more such keys.
         case full
+        /// The send is in a pipeline, and must come again: the one before it has not succeeded here, or took long.
+        case notNext
     }
 
     package var settings: SchedulerSettings

@@ -223,6 +223,8 @@ package struct SavedSend: Hashable, Sendable {
     package var firstID: SendID?
     /// Whether this is an activity that goes before the others of its type.
     package var isUrgent = false
+    /// Set only in an attempt within a pipeline: the number of the send that must have run just before this one.
+    package var previous: UInt64?
 
     package init(_ id: SendID, to receiver: Receiver, _ call: SavedCall, start: Child?) {
         self.id = id
@@ -240,7 +242,7 @@ package struct SavedSend: Hashable, Sendable {
             && !failures.isPostponed && !receiver.kind.isSystem
     }
 
-    package var once: Once { .send(id, wantsAnswer: then != nil, firstID: firstID) }
+    package var once: Once { .send(id, wantsAnswer: then != nil, firstID: firstID, previous: previous) }
 
     /// The send in the form in which a system process gets it.
     package func passedOn(by child: ChildID) -> SavedSend {

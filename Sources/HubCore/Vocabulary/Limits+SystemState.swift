@@ -108,6 +108,9 @@ extension Limits {
     package static let outboxSends = 10_000
     package static let outboxBytes = 16 << 20
     package static let sendsUnderWay = 64
+    /// How many more sends of a process may be in flight behind the first of their lanes, and their bytes in one lane.
+    package static let pipelinedSends = 128
+    package static let pipelineBytes = 256 << 10
     /// A delivery attempt must begin within this time of a commit, which a replaced instance cannot get.
     package static let sendConfirmation: Duration = .seconds(5)
     /// How long after its deadline a delivery attempt is assumed to be possibly still in flight.

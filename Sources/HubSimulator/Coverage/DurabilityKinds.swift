@@ -95,6 +95,7 @@ package enum SystemStatePoint: UInt8, CaseIterable, Sendable {
     case timer, wokenByTimer, send, forget, repetition, event, chunk
     // Only in worlds with stops.
     case ownStop, savedStop, stateOnlyStop, orphan, inheritedSend, inheritedMemory, recalledSend
+    case pipelinedSend, refusedSend
     case expiredKey, callBack, deadLetter, drainerEnds
     // Only in worlds with entities.
     case unlistedAnswer, unlistedAtRest, staleRoute, wrongSpeculation, rightSpeculation

@@ -147,6 +147,8 @@ extension HostedHub {
         }
         let verdict = change(schedulerOf: number) { $0.admit(once, at: wall) }
         let runs = verdict == .run || world.meddler?.ignoresSystemState == true
+        if once.isPipelined { world.coverage.reach(.systemState(verdict == .notNext ? .refusedSend : .pipelinedSend)) }
+        if verdict == .notNext, !runs { return false }
         if case .forget = once {} else { noteCall(in: number, runs: runs) }
         guard runs else {
             world.coverage.reach(.systemState(verdict == .expired ? .expiredKey : .repetition))

@@ -29,7 +29,7 @@ package struct OutboundMethods: Sendable {
     ) -> UInt32? {
         if numbersByOrdinal.indices.contains(ordinal), let known = numbersByOrdinal[ordinal] { return known }
         guard let number = number(of: method(), kind: kind, definingIn: &writer) else { return nil }
-        guard (0..<2 * Limits.methodsPerConnection).contains(ordinal) else { return number }
+        guard (0..<3 * Limits.methodsPerConnection).contains(ordinal) else { return number }
         while numbersByOrdinal.count <= ordinal { numbersByOrdinal.append(nil) }
         numbersByOrdinal[ordinal] = number
         return number

@@ -53,6 +53,9 @@ package struct CallEnvelope: Equatable, Sendable {
     /// this field, refuses the call.
     package var once: Once?
     package static var oncePrefix: String { "once " }
+    /// Takes the place of ``oncePrefix`` for a send in a pipeline. 1.6 would run such a send out of order, and refuses
+    /// this name instead.
+    package static var pipelinePrefix: String { "next " }
     private static var onceField: UInt64 { 9 }
 
     package init(

@@ -65,10 +65,12 @@ extension ByteWriter {
             if terms != KeyTerms() { self.terms(terms) }
             if terms.repeatsAfterError || terms.request != 0 { u8(terms.repeatsAfterError ? 1 : 0) }
             if terms.request != 0 { u64(terms.request) }
-        case .send(let id, let wantsAnswer, let firstID):
+        case .send(let id, let wantsAnswer, let firstID, let previous):
             sendID(id, tag: .send)
-            if wantsAnswer || firstID != nil { u8((wantsAnswer ? 1 : 0) | (firstID == nil ? 0 : 2)) }
+            let flags: UInt8 = (wantsAnswer ? 1 : 0) | (firstID == nil ? 0 : 2) | (previous == nil ? 0 : 4)
+            if flags != 0 { u8(flags) }
             if let firstID { sendID(firstID) }
+            if let previous { varint(previous) }
         case .forget(let id): sendID(id, tag: .forget)
         case .cursor(let namesPublisher):
             u8(OnceTag.cursor.rawValue)
@@ -286,7 +288,9 @@ extension ByteReader {
         case .send:
             let id = try sendID()
             let flags = try lastByte()
-            return .send(id, wantsAnswer: flags & 1 != 0, firstID: flags & 2 == 0 ? nil : try sendID())
+            let firstID = flags & 2 == 0 ? nil : try sendID()
+            let previous = flags & 4 == 0 ? nil : try varint()
+            return .send(id, wantsAnswer: flags & 1 != 0, firstID: firstID, previous: previous)
         case .forget: return .forget(try sendID())
         case .cursor:
             let flag = try lastByte()

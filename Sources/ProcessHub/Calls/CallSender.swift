@@ -80,7 +80,7 @@ final class CallSender: NodePart, Sendable {
     }
 
     /// A call in flight, with the registrations that are released when its caller resumes.
-    private struct Flight {
+    struct Flight {
         let call: RemoteCall
         let open: OpenCalls.Call
         let ticket: Waits.Ticket?
@@ -88,7 +88,7 @@ final class CallSender: NodePart, Sendable {
 
     /// Checks the limits, and sends the first attempt. Inlining would add kilobytes to the async frame of every caller.
     @inline(never)
-    private func launch(
+    func launch(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ frame: CallFrame,
         _ terms: (isCast: Bool, node: NodeName?, once: Once?)
     ) throws -> Flight {
@@ -135,7 +135,7 @@ final class CallSender: NodePart, Sendable {
     }
 
     @inline(never)
-    private func release(_ flight: Flight) {
+    func release(_ flight: Flight) {
         flight.call.stopwatch?.stop()
         waits.remove(flight.ticket)
         openCalls.close(flight.open)
@@ -330,10 +330,12 @@ extension CallSender {
         let remaining = now.duration(to: call.deadline)
         return connection.send(.calls) { writer, methods in
             let method = call.method
-            let isPlain = call.once == nil
+            // A method has a number for each prefix with which it is called.
+            let form = call.once.map { $0.isPipelined ? 2 : 1 } ?? 0
             let number = methods.number(
-                of: isPlain ? method.name : MethodName(CallEnvelope.oncePrefix + method.name.rawValue),
-                kind: method.kind, ordinal: 2 * method.ordinal + (isPlain ? 0 : 1), definingIn: &writer)
+                of: MethodName(
+                    ["", CallEnvelope.oncePrefix, CallEnvelope.pipelinePrefix][form] + method.name.rawValue),
+                kind: method.kind, ordinal: 3 * method.ordinal + form, definingIn: &writer)
             guard let number else { return false }
             var envelope = CallEnvelope(
                 to: call.id.child, of: call.id.hub.shown, method: number, request: request, mode: mode)
@@ -478,7 +480,7 @@ extension CallSender {
             let action = call.tell { $0.replied(epoch, sending: number, at: now) }
             let error = EncodedError(kind: call.method.kind.rawValue, type: type, bytes: payload)
             // A send with an answer method passes the error on still encoded.
-            if case .send(_, wantsAnswer: true, _) = call.once {
+            if case .send(_, wantsAnswer: true, _, _) = call.once {
                 conclude(call, action, .failure(error))
             } else {
                 conclude(call, action, .failure(decoded(error)))

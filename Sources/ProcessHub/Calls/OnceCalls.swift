@@ -141,26 +141,61 @@ extension CallSender {
     func deliver(_ call: SavedCall, to receiver: Receiver, start: Child?, _ once: Once, by end: Instant) async
         -> Delivery
     {
-        var id = ProcessID(hub: receiver.hub, child: receiver.child)
-        var frame = CallFrame()
-        if let start { id = ProcessID(id, spec: StartSpec(start)) }
-        frame.bound(at: end)
+        let (id, frame) = address(of: receiver, start: start, until: end)
         do {
             let result = try await call.withValues(by: ServiceContext.current?[CallOrigin.Key.self]) {
                 try await callOrRecall(id, method(call.method, of: receiver.kind), call.arguments, frame, once)
             }
             return once.wantsAnswer ? .answered(result) : .committed
-        } catch let error as EncodedError {
+        } catch {
+            return delivery(of: call, to: receiver, after: error)
+        }
+    }
+
+    /// Makes one attempt of each send of a pipeline. All leave from this task, so that they arrive in their order.
+    func deliver(pipeline sends: [SavedSend], of child: ChildID, since now: Instant) async -> [Delivery] {
+        let flights = sends.map { send in
+            let end = now.advanced(by: send.deadline ?? callDeadline)
+            let (id, frame) = address(of: send.receiver, start: send.start, until: end)
+            let method = method(send.call.method, of: send.receiver.kind)
+            let origin = kinds.origin(.sender, named: (send.sender ?? child).rawValue)
+            return ServiceContext.$current.withValue(send.call.context(with: origin)) {
+                Result { try launch(id, method, send.call.arguments, frame, (false, nil, send.once)) }
+            }
+        }
+        var deliveries: [Delivery] = []
+        for (send, launched) in zip(sends, flights) {
+            do {
+                let flight = try launched.get()
+                defer { release(flight) }
+                _ = try await result(of: flight.call)
+                deliveries.append(.committed)
+            } catch {
+                deliveries.append(delivery(of: send.call, to: send.receiver, after: error))
+            }
+        }
+        return deliveries
+    }
+
+    private func address(of receiver: Receiver, start: Child?, until end: Instant) -> (ProcessID, CallFrame) {
+        let id = ProcessID(hub: receiver.hub, child: receiver.child)
+        var frame = CallFrame()
+        frame.bound(at: end)
+        return (start.map { ProcessID(id, spec: StartSpec($0)) } ?? id, frame)
+    }
+
+    private func delivery(of call: SavedCall, to receiver: Receiver, after error: any Error) -> Delivery {
+        switch error {
+        case let error as EncodedError:
             return (try? codec.encode(error)).map { .refused($0, error.type) } ?? .threw(error.type)
-        } catch let error as HubError {
+        case let error as HubError:
             let why = "\(error.code): \(error.message)".capped(bytes: Limits.shownBytes)
             if isOver { return .impossible(why, error.outcome) }
             if error.code == .unknownMethod, home?.allLack(call.method, of: receiver.kind, in: receiver.hub) == true {
                 return .absentMethod(why)
             }
             return Delivery(error, why, releasesDiffer: home?.mayMixReleases(receiver.hub) == true)
-        } catch {
-            return .threw("\(error)".capped(bytes: Limits.shownBytes))
+        default: return .threw("\(error)".capped(bytes: Limits.shownBytes))
         }
     }
 
@@ -229,7 +264,7 @@ extension CallServer {
         switch once {
         case .cursor, .activity: nil
         case .key(let key, _, let terms): terms.owner == 0 ? key : "\(key)@\(String(terms.owner, radix: 36))"
-        case .send(let send, _, let firstID): (firstID ?? send).text
+        case .send(let send, _, let firstID, _): (firstID ?? send).text
         case .forget(let send): send.text
         }
     }
@@ -264,8 +299,9 @@ extension CallServer {
     @inline(never)
     private func admit(_ call: WireCall, _ once: Once, to systemState: SystemStateCell, blocks: Int) -> Answer? {
         let wall = wall
+        let allowsPipelined = once.isPipelined && call.priority.allowsPipelinedSend(at: Clock.elapsed())
         let verdict = systemState.state.withLock { state in
-            let verdict = state.scheduler.admit(once, at: wall)
+            let verdict = state.scheduler.admit(once, allowsPipelined: allowsPipelined, at: wall)
             if verdict == .run { state.blocks += blocks }
             return verdict
         }
@@ -284,6 +320,8 @@ extension CallServer {
                 "\(call.place): the process remembers \(Limits.keys) idempotency keys that do not say when they were made"
             let fix = "pass `born:` to withIdempotencyKey, or the header Idempotency-Key-Born"
             return .error(HubError(.overloaded, "\(why): \(fix)", outcome: .notExecuted))
+        case .notNext:
+            return .error(HubError(.overloaded, "\(call.place): the send must come again", outcome: .notExecuted))
         case .busy:
             return .error(HubError(.overloaded, "\(call.place): an earlier attempt still runs", outcome: .unknown))
         }
@@ -323,7 +361,7 @@ extension CallServer {
         if !isFinal, mayHaveChangedState(call, before: answer, current) {
             // A repeat would change the state again, so it gets this error instead.
             isFinal = true
-            if case .send(let id, _, _) = once {
+            if case .send(let id, _, _, _) = once {
                 once = .send(id, wantsAnswer: true)
                 answer = .error(HubError(failedHalfway: call.place, answer.summary))
             }

@@ -11,13 +11,22 @@ internal import Synchronization
 // remembers sends to recognize duplicates, until the sender tells it to forget them.
 
 extension SystemStateDriver {
-    /// Makes one attempt to deliver a send, and gives the outcome to the scheduler.
-    func deliver(_ send: SavedSend, of child: ChildID, by end: Instant, for systemState: SystemStateCell) async {
+    /// Makes one attempt to deliver a send or a pipeline of them, and gives the outcomes to the scheduler.
+    func deliver(_ sends: [SavedSend], of child: ChildID, since now: Instant, for systemState: SystemStateCell) async {
+        let send = sends[0]
+        let end = now.advanced(by: send.deadline ?? calls.callDeadline)
         let receiver = ProcessID(hub: send.receiver.hub, child: send.receiver.child)
-        let ended = calls.testHooks?.keptCalls.begin(send.call.method, of: receiver, deadline: send.deadline)
-        defer { ended?() }
+        let ended = sends.compactMap {
+            calls.testHooks?.keptCalls.begin($0.call.method, of: receiver, deadline: $0.deadline)
+        }
+        defer { for end in ended { end() } }
+        var outcomes: [Delivery] = []
         let delivery = await deliveries.attempt(from: child, toDrainer: send.receiver.kind == .drainer) {
             if send.isActivity { return miss(send, of: child, systemState) }
+            if sends.count > 1 {
+                outcomes = await calls.sender.deliver(pipeline: sends, of: child, since: now)
+                return outcomes[0]
+            }
             return await withOrigin(calls.kinds.origin(.sender, named: (send.sender ?? child).rawValue)) {
                 await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
             }
@@ -25,7 +34,11 @@ extension SystemStateDriver {
         if case .missed(_, .unknown) = delivery, Clock.elapsed() >= end { log(cutOff: send, of: child) }
         let wall = wall
         let key = ObjectIdentifier(systemState)
-        systemState.change { $0.scheduler.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
+        systemState.change { state in
+            for (send, outcome) in zip(sends, outcomes.isEmpty ? sends.map { _ in delivery } : outcomes) {
+                state.scheduler.delivered(send, outcome, at: Clock.elapsed(), wall: wall)
+            }
+        }
         let isClosed = systemState.state.withLock { $0.isClosed }
         // A receiver that has answered is awake, so it can now be told of the earlier sends that it may forget.
         let untold = state.withLock { state -> [EndedSend] in

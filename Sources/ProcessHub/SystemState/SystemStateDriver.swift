@@ -218,9 +218,9 @@ extension SystemStateDriver: SystemStateDelegate {
         }
         // The scheduler counts these tasks until they report back, and allows `Limits.sendsUnderWay`. They end by the
         // deadlines of their calls and hooks, and `end()` frees those that a backup holds.
-        for send in step.sends {
-            let end = work.now.advanced(by: send.deadline ?? calls.callDeadline)
-            Task.detached { await self.deliver(send, of: work.id.child, by: end, for: systemState) }
+        for (index, send) in step.sends.enumerated() where send.previous == nil {
+            let sends = [send] + step.sends[(index + 1)...].prefix { $0.previous != nil }
+            Task.detached { await self.deliver(sends, of: work.id.child, since: work.now, for: systemState) }
         }
         for sends in step.abandoned {
             Task.detached { await self.report(sends, of: work.id.child, in: work.instance, for: systemState) }

@@ -39,8 +39,8 @@ final class PeerSession: Sendable {
         var reader = ByteReader(payload)
         let definition = try MethodDefinition(from: &reader)
         let text = definition.method.rawValue
-        let prefix = CallEnvelope.oncePrefix
-        let name = text.hasPrefix(prefix) ? MethodName(String(text.dropFirst(prefix.count))) : definition.method
+        let prefix = [CallEnvelope.oncePrefix, CallEnvelope.pipelinePrefix].first { text.hasPrefix($0) }
+        let name = prefix.map { MethodName(String(text.dropFirst($0.count))) } ?? definition.method
         let method = Method(kind: definition.kind, name: name, plan: kinds.plan(of: definition.kind)?.methods[name])
         let isNew = state.withLock { state in
             guard definition.number >= state.methods.count, state.otherMethods[definition.number] == nil else {
