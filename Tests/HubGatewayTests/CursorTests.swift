@@ -62,6 +62,20 @@ struct CursorTests {
         }
     }
 
+    @Test("the key in a store of format 9 is used")
+    func keptKey() async throws {
+        let kept = URL(filePath: #filePath).appending(path: "../../UserTests/Formats/Format9/directory").standardized
+        let folder = FileManager.default.temporaryDirectory.appending(path: "kept-\(UUID().uuidString)")
+        try FileManager.default.copyItem(at: kept, to: folder)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let hub = try Hub("chronicles", on: Node(name: "a")) { $0.store = .directory(folder.path) }
+        try await hub.node.run {
+            try await hub.whenReady()
+            let secret = Data(await hub.signingSecret()).base64EncodedString()
+            #expect(secret == "y2ufP3c3IQ4Pdnnv2pC7qtqDY5Io2ilK8lEdeDkP+Mo=")
+        }
+    }
+
     @Test("an id or a user's id that is not in NFC is refused")
     func spellings() async throws {
         try await Site.run { site throws in

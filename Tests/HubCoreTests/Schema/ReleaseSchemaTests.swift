@@ -82,6 +82,30 @@ struct ReleaseSchemaTests {
         #expect(schema.declarations.first?[.method]?.shapes == [.named("Page<Int>"), .process("Cart")])
     }
 
+    @Test("the third version, of release 2.0, is read and written as it was")
+    func thirdVersion() throws {
+        let text = """
+            ProcessHub schema 3
+
+            settings hub
+              setting partition = default
+
+            entity Cart
+              state: Cart.State
+              stateVersion = 1
+              initial lines = empty
+              initial owner = nil
+
+            struct Cart.State
+              required lines: Array<Int>
+              optional owner: String
+
+            end
+
+            """
+        #expect(try ReleaseSchema(file: Array(text.utf8)).text == text)
+    }
+
     @Test("encodings, line ends, empty lines and indentation make no difference")
     func forms() throws {
         let clean = try ReleaseSchema(file: Array(Self.first.utf8))

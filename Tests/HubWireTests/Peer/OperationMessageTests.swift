@@ -172,6 +172,17 @@ struct OperationMessageTests {
         }
     }
 
+    @Test("a stored trap of format 9 keeps its kind's threshold and wait")
+    func storedTrap() throws {
+        let kept: [UInt8] = [
+            1, 45, 1, 43, 1, 120, 1, 107, 4, 5, 109, 40, 95, 58, 41, 1, 110, 0, 0, 0, 0, 0, 0, 0, 8, 0, 0, 0, 0, 0, 0,
+            0, 77, 0, 0, 0, 0, 0, 0, 0, 5, 0, 1, 3, 7, 220, 11,
+        ]
+        var trap = Trap(of: "x", "k", in: TrapSite(.saving, "m(_:)"), on: ("n", Release(8)), at: Self.stamp)
+        trap.rule = TrapRule(threshold: 7, wait: .milliseconds(1_500))
+        #expect(try StoredForm.traps(from: kept) == [trap])
+    }
+
     @Test("a message truncated at any point throws and does not trap", arguments: messages)
     func cut(message: HubMessage) throws {
         var writer = ByteWriter()

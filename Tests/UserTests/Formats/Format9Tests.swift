@@ -16,7 +16,7 @@ struct Format9Tests {
     func directory() async throws { try await kept.directory(check) }
 
     @Test("a backup keeps its trees and watches")
-    func backup() async throws { try await kept.backup(processes: 3) { hub, _ in try await checkTree(in: hub) } }
+    func backup() async throws { try await kept.backup(processes: 4) { hub, _ in try await checkTree(in: hub) } }
 
     @Test(
         "a database keeps its trees, requirements, watches and the progress of activities",
