@@ -10,7 +10,11 @@ trap 'kill $(jobs -p) 2>/dev/null || true; rm -rf "$logs"' EXIT
 SECONDS=0
 pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/*; exit 1; }; sleep 0.2; }
 
-start() { stdbuf -oL "$programs/$1" "$2" >"$logs/$2" 2>>"$logs/errors" & echo $! >"$logs/$2.pid"; }
+start() {
+    : >"$logs/$2" # Before the next look at it, which could otherwise find the lines of the first release.
+    stdbuf -oL "$programs/$1" "$2" >>"$logs/$2" 2>>"$logs/errors" &
+    echo $! >"$logs/$2.pid"
+}
 found() { sed -n 's/.* finds \([0-9]*\) things/\1/p' "$logs/$1" | tail -n 1; }
 
 for name in a b c; do start release-1 $name; done
