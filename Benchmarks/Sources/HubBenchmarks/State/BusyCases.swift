@@ -88,13 +88,15 @@ extension StateNode {
             for (name, _) in cases.dropFirst() {
                 goals.append(Goal("busy: \(name)", .p50, .atMost(1.5), of: "busy: alone"))
             }
-            for receivers in [1_000, 1] {
-                add("busy: 2000 sends to \(receivers)") {
+            for (sends, receivers) in [(2_000, 1_000), (2_000, 1), (9_000, 1)] {
+                add("busy: \(sends) sends to \(receivers)") {
                     let cluster = try StateCluster(.postgres, count: 1, database: .empty(on: port, named: "busy"))
-                    return [.rate: 2_000 * 1e9 / (try cluster.ask("forward 2000 \(receivers)")[0])]
+                    return [.rate: Double(sends) * 1e9 / (try cluster.ask("forward \(sends) \(receivers)")[0])]
                 }
             }
-            goals.append(Goal("busy: 2000 sends to 1", .rate, .atLeast(1), of: "busy: 2000 sends to 1000"))
+            for sends in [2_000, 9_000] {
+                goals.append(Goal("busy: \(sends) sends to 1", .rate, .atLeast(1), of: "busy: 2000 sends to 1000"))
+            }
             add("busy: wake with a dictionary") {
                 let database = try Database.empty(on: port, named: "busy")
                 let cluster = try StateCluster(.postgres, count: 1, database: database)
