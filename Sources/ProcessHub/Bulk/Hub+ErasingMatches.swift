@@ -20,7 +20,12 @@ package struct BulkErasure: Sendable {
     }
 
     /// Is the same for a repeat of the erasure.
-    var owner: UInt64 { XXHash64.hash(terms.description) }
+    var owner: UInt64 {
+        // Stored records have the hash with this limit, whatever the size of a page is.
+        var named = terms
+        named.limit = 200
+        return XXHash64.hash(named.description)
+    }
 }
 
 /// Where an erasure goes on. It passes over the matches, the stopped entities and the ``ErasedPage`` records.
