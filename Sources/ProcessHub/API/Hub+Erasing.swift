@@ -172,21 +172,27 @@ extension Hub {
 
 extension Hub {
     /// Throws if the hub has nothing of this id, and the id is a kind's name or names a kind that is neither declared
-    /// nor stored. Its erasure would succeed, and leave the entity that was meant.
+    /// nor stored. Its erasure would succeed, and leave the entity that was meant. So this also throws if the members
+    /// or the store cannot tell.
     package func checkKind(ofErased id: ChildID) async throws(HubError) {
         try id.validate()
         let similar = entityKind(resembling: id)
         let why: String
         if let kind = id.entityName?.kind {
             if runtime.kinds.contains(kind) { return }
-            if (try? await isDeclaredOrStored(kind, of: id)) ?? true { return }
             why = "the kind \(kind) is neither declared nor stored" + (similar.map { "; did you mean \($0)?" } ?? "")
         } else if let similar {
             why = "no entity of the kind \(similar) was erased: that needs its key, a condition, or --all"
         } else {
             return
         }
-        if await hasData(of: id) { return }
+        do {
+            if let kind = id.entityName?.kind, try await isDeclaredOrStored(kind, of: id) { return }
+            if try await findsData(of: id) { return }
+        } catch {
+            let doubt = "\(id) may be misspelt, and that cannot be checked now: \(error)"
+            throw HubError((error as? HubError)?.code ?? .notStored, doubt, outcome: .notExecuted, cause: error)
+        }
         throw HubError(.unknownKind, why, outcome: .notExecuted)
     }
 
@@ -207,18 +213,16 @@ extension Hub {
     }
 
     /// Whether an erasure of this process would delete anything; `true` if that cannot be found out.
-    package func hasData(of child: ChildID) async -> Bool {
+    package func hasData(of child: ChildID) async -> Bool { (try? await findsData(of: child)) ?? true }
+
+    private func findsData(of child: ChildID) async throws -> Bool {
         if runtime.isKnown(child) { return true }
-        do {
-            let copy = try await runtime.handler.systemStates.savedCopy(of: child, within: runtime.calls.callDeadline)
-            if let copy, copy.hasState, !copy.state.isBlank { return true }
-            if try await runtime.histories.stored?.page(of: SegmentID.summaries(of: child), limit: 1).first != nil {
-                return true
-            }
-            return try await hasLeftovers(of: child)
-        } catch {
+        let copy = try await runtime.handler.systemStates.savedCopy(of: child, within: runtime.calls.callDeadline)
+        if let copy, copy.hasState, !copy.state.isBlank { return true }
+        if try await runtime.histories.stored?.page(of: SegmentID.summaries(of: child), limit: 1).first != nil {
             return true
         }
+        return try await hasLeftovers(of: child)
     }
 
     func hasLeftovers(of child: ChildID) async throws -> Bool {

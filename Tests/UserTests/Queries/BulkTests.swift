@@ -270,6 +270,18 @@ struct BulkTests {
         }
     }
 
+    @Test("an id with an unknown kind is not erased while the store cannot say whether it is misspelt")
+    func misspeltInDoubt() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [Case.self]
+        } body: { cluster throws in
+            try await cluster.setStore(.unavailable)
+            let error = await #expect(throws: HubError.self) { try await cluster.hub.erase("case:ada") }
+            #expect(error?.outcome == .notExecuted && error?.message.contains("may be misspelt") == true)
+            try await cluster.setStore(.working)
+        }
+    }
+
     @Test("a whole kind is erased only on request", arguments: [TestStore.shared, .perNode, .none])
     func wholeKind(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store) {
