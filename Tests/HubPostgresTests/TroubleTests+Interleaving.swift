@@ -204,7 +204,7 @@
         @Test("a save is refused while a successor's fence is being written, although it cannot see that fence", .live)
         func saveDuringFence() async throws {
             let (a, b) = try await sessions(.direct)
-            let save = PostgresTests.state("x", 1, [2])
+            let save = StoredRecord(key: record.key, version: epoch(1).bytes + [1], value: [2])
             _ = try await a.store.write([record, fence(1)])
             try await b.run("begin")
             _ = try await b.store.write([fence(2)])
