@@ -70,7 +70,7 @@ enum Running {
         }
     }
 
-    /// What an entity can watch.
+    /// What an entity can watch. It is not among `kinds`, because some tests need a hub that has only entities.
     distributed actor Post: HubProcess {
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     }
@@ -144,7 +144,7 @@ enum Running {
         distributed func grow(_ generations: Int) { for _ in 0..<generations { state = State(children: [state]) } }
     }
 
-    static let kinds: [any HubProcess.Type] = [Item.self, Vault.self, Book.self, Ticket.self, Moved.self, Post.self]
+    static let kinds: [any HubProcess.Type] = [Item.self, Vault.self, Book.self, Ticket.self, Moved.self]
 }
 
 /// The kinds of the release that was rolled back, or that has come before.

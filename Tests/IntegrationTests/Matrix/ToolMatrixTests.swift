@@ -217,7 +217,7 @@ struct MatrixCell: Sendable, CustomStringConvertible {
             guard tool == .backfill else {
                 let report = try await Hub.checkRelease("demo", cluster: cluster.hub.node.clusterName) {
                     $0.store = stage.store
-                    $0.processes = Running.kinds
+                    $0.processes = Running.kinds + [Running.Post.self]
                     $0.activities = [Running.Mail.self, Running.Draft.self]
                 }
                 let names = report.kinds.flatMap(\.findings).flatMap(\.examples).map(\.rawValue)
@@ -361,6 +361,7 @@ struct ToolMatrixTests {
             }
         }
         try await stage.run(release: "good", on: ["a", "b"]) {
+            $0.processes.append(Running.Post.self)
             $0.allowsTransactions = feature == .transaction
             $0.savesDifferences = feature == .differences
         } _: { cluster in
