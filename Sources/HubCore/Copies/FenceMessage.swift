@@ -13,7 +13,7 @@ package struct FenceQuestion: Equatable, Sendable {
     package var epoch: Epoch
     /// Identifies a state that the asking node has. The answer leaves out the states whose updates that state includes.
     package var known: Lineage.Point?
-    /// `false` asks only whether the promise still holds.
+    /// `false` asks only whether the promise still holds. A member that is unsure of that sends its states too.
     package var reads = true
     /// The epoch is in use already, and members have changed since its first fence.
     package var isRepeated = false

@@ -24,7 +24,13 @@ extension DurabilityMachine {
     mutating func read(_ questions: [FenceQuestion], for peer: NodeName) {
         guard readings.count < Limits.readings || peer == node else { return }
         var judged: [(question: FenceQuestion, verdict: FenceAnswer.Verdict)] = []
-        for question in questions { judged.append((question, promise(question))) }
+        for var question in questions {
+            let verdict = promise(question)
+            // A host asks for no states if it had this node's promise already. But a later instance may have run and
+            // stopped since, and only its state or tombstone shows that once its promise is forgotten.
+            if verdict == .unsure { question.reads = true }
+            judged.append((question, verdict))
+        }
         let reading = Reading(peer: peer, questions: judged)
         if settings.store == .local { readDirectory(for: reading) } else { answer(reading, stored: [:]) }
     }

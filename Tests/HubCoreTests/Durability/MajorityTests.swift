@@ -22,6 +22,8 @@ struct MajorityTests {
         private(set) var uncleanFailovers = 0
         private(set) var disk = StoredDurability()
         private(set) var told: [WriteCount] = []
+        /// The states and tombstones in its answers to the members' fences.
+        private(set) var shown: [FoundCopy] = []
         /// What the members say in their greetings.
         var counts: [WriteCount] = []
         var shares: [NodeName: RosterNews.Share] = [:]
@@ -105,6 +107,7 @@ struct MajorityTests {
                 if case .saveWriteCounts(let counts) = request { disk.writeCounts = counts }
                 tell(.storeAnswered(ticket, .done))
             case .send(.wrote(let count), "a"): told.append(count)
+            case .send(.candidate(_, let copy), _): shown.append(copy)
             case .send(.fence(let questions, _), let peer):
                 guard let verdict = verdicts[peer] else { return }
                 let answers = questions.map { FenceAnswer(number: $0.number, $0.isRepeated ? verdict : .promised) }
@@ -125,6 +128,22 @@ struct MajorityTests {
             default: break
             }
         }
+    }
+
+    @Test("a member that has forgotten a higher promise shows its tombstone to a host that only asks for its promise")
+    func forgottenPromise() {
+        func stamp(_ time: UInt64) -> Stamp { Stamp(time: time, incarnation: Incarnation(rawValue: 1)) }
+        let host = Host()
+        var first = FenceQuestion(number: 1, child: "x", epoch: Epoch(stamp(1)))
+        let successor = FenceQuestion(number: 2, child: "x", epoch: Epoch(stamp(2)))
+        host.tell(.received(.fence([first], roster: 0), from: "a"))
+        host.tell(.received(.fence([successor], roster: 0), from: "b"))
+        host.tell(.stopped([StoppedChild("x", at: stamp(3), kind: "k")], isAwaited: false))
+        host.wait(Limits.promiseKept * 2)
+        #expect(host.shown.isEmpty)
+        (first.isRepeated, first.reads) = (true, false)
+        host.tell(.received(.fence([first], roster: 0), from: "a"))
+        #expect(host.shown == [.erased(at: stamp(3))])
     }
 
     @Test("a member that drains holds the second copy until it has left, if another is missing")
