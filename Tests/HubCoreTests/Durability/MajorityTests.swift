@@ -131,7 +131,7 @@ struct MajorityTests {
     }
 
     @Test("a member that has forgotten a higher promise shows its tombstone to a host that only asks for its promise")
-    func forgottenPromise() {
+    func tombstoneForUnsurePromise() {
         func stamp(_ time: UInt64) -> Stamp { Stamp(time: time, incarnation: Incarnation(rawValue: 1)) }
         let host = Host()
         var first = FenceQuestion(number: 1, child: "x", epoch: Epoch(stamp(1)))
