@@ -96,7 +96,8 @@ struct CommandOrderTests {
         try await desk.answer("unlike", #"{"error":{"code":"trapped","outcome":"unknown","retry":false}}"#)
         try await desk.answer("last")
         await #expect(throws: CallError<Refused>.unknown(code: "trapped")) { try await first[3].value }
-        #expect(try await [first[0].value, last.value] == [1, 1])
+        let results = try await [first[0].value, last.value]
+        #expect(results == [1, 1])
     }
 
     @Test("commands for another kind with the same id do not wait, unless their kind is unknown") @MainActor
