@@ -54,7 +54,7 @@ extension Hub {
 
     /// Those of ``knownChildren()`` whose metadata contains all of these values, such as `["region": "eu"]`.
     ///
-    /// The cost is proportional to the number of children that have metadata or tags.
+    /// The cost is proportional to the number of children that have the rarest of these values.
     public func knownChildren(with metadata: [String: MetadataValue]) -> [RegistryEntry] {
         metadata.isEmpty ? knownChildren() : asShown(node.calls.table.registryEntries(of: id, with: metadata))
     }

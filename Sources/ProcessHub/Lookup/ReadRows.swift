@@ -193,9 +193,8 @@ extension ReadRows {
         if rows[Int(slot)].hasMore, let more = more[slot] {
             entry.metadata = more.about.metadata
             entry.tags = more.about.tags
-            entry.parent = more.about.parent
             entry.failures = more.about.failures
-            entry.failedOn = more.about.failedOn
+            entry.rare = RegistryEntry.Rare(more.about.parent, nil, more.about.failedOn)
             entry.others = more.others.map(ChildHost.init)
         }
         return entry

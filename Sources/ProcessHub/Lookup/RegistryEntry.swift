@@ -9,11 +9,17 @@ public struct RegistryEntry: Hashable, Sendable {
     /// The name of the child's process type, which this node need not have registered.
     public let kind: ProcessKind
     /// The process with which this child is stopped, if it was started with one.
-    public internal(set) var parent: ChildID?
+    public internal(set) var parent: ChildID? {
+        get { rare.fields?.parent }
+        set { rare = Rare(newValue, quarantine, failedOn) }
+    }
     /// The host that receives calls; `nil` while the child is starting, moving, restarting or quarantined.
     public internal(set) var host: ChildHost?
     /// Why the child does not run, if it or its kind keeps trapping.
-    public internal(set) var quarantine: Quarantine?
+    public internal(set) var quarantine: Quarantine? {
+        get { rare.fields?.quarantine }
+        set { rare = Rare(parent, newValue, failedOn) }
+    }
     /// The tags from the child's start or last update, without the changes of `alter` hooks.
     public internal(set) var tags: Set<String> = []
     /// The metadata from the child's start or last update, without the changes of `alter` hooks.
@@ -23,7 +29,11 @@ public struct RegistryEntry: Hashable, Sendable {
     public internal(set) var failures = 0
     /// Whether the child has failed ``RestartSettings/giveUpAfter`` times, and waits for `hub.restart`.
     public var hasGivenUp: Bool { host == nil && failedOn?.stage == .gaveUp }
-    var failedOn: FailedHost?
+    var failedOn: FailedHost? {
+        get { rare.fields?.failedOn }
+        set { rare = Rare(parent, quarantine, newValue) }
+    }
+    var rare = Rare.empty
     var others: [ChildHost] = []
     /// Whether the child is in its host's registry only, and unknown to the other members.
     package internal(set) var isUnregistered = false
@@ -52,4 +62,22 @@ public struct ChildHost: Hashable, Sendable, CustomStringConvertible {
     }
 
     public var description: String { "\(node)@\(epoch)" }
+}
+
+extension RegistryEntry {
+    /// The fields that few entries have. They are large, so they are kept on the heap, and copying an entry stays cheap.
+    enum Rare: Hashable, Sendable {
+        case empty
+        indirect case filled(ChildID?, Quarantine?, FailedHost?)
+
+        init(_ parent: ChildID?, _ quarantine: Quarantine?, _ failedOn: FailedHost?) {
+            self =
+                parent == nil && quarantine == nil && failedOn == nil ? .empty : .filled(parent, quarantine, failedOn)
+        }
+
+        var fields: (parent: ChildID?, quarantine: Quarantine?, failedOn: FailedHost?)? {
+            guard case .filled(let parent, let quarantine, let failedOn) = self else { return nil }
+            return (parent, quarantine, failedOn)
+        }
+    }
 }
