@@ -136,13 +136,13 @@ struct MajorityTests {
         let host = Host()
         var first = FenceQuestion(number: 1, child: "x", epoch: Epoch(stamp(1)))
         let successor = FenceQuestion(number: 2, child: "x", epoch: Epoch(stamp(2)))
-        host.tell(.received(.fence([first], roster: 0), from: "a"))
-        host.tell(.received(.fence([successor], roster: 0), from: "b"))
+        host.tell(.received(.fence([first], roster: host.machine.roster.digest), from: "a"))
+        host.tell(.received(.fence([successor], roster: host.machine.roster.digest), from: "b"))
         host.tell(.stopped([StoppedChild("x", at: stamp(3), kind: "k")], isAwaited: false))
         host.wait(Limits.promiseKept * 2)
         #expect(host.shown.isEmpty)
         (first.isRepeated, first.reads) = (true, false)
-        host.tell(.received(.fence([first], roster: 0), from: "a"))
+        host.tell(.received(.fence([first], roster: host.machine.roster.digest), from: "a"))
         #expect(host.shown == [.erased(at: stamp(3))])
     }
 
