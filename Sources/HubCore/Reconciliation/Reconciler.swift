@@ -107,6 +107,11 @@ package enum Reconciler {
         if child.awaitsCount, duplicates.contains(where: { $0.copy.version == 0 }) { return .nothing }
         let own = RankedCopy(node: child.node, epoch: epoch, version: version)
         var highest = met
+        // Two duplicates may both have moved here without a state, and only one instance began. The source of the move
+        // with the higher epoch waits until the child runs under that epoch or a later one.
+        if !child.isGranted, let given = committed(child), !given.hasState, given.epoch > epoch {
+            highest = max(highest, given.epoch)
+        }
         for duplicate in duplicates {
             let other = RankedCopy(node: duplicate.node, epoch: duplicate.copy.epoch, version: duplicate.copy.version)
             guard CopyRule.survivor(of: own, other) == own else {

@@ -87,6 +87,41 @@ struct HubPartitionTests {
         #expect(reported.sorted() == ids.sorted())
     }
 
+    @Test("two duplicates that move to one node without a state both finish their moves")
+    func duplicatesMoveToOneNode() {
+        let cluster = HubCluster()
+        cluster.settings.partition = .divergence
+        cluster.settings.migration = .coldSwap
+        for name in ["a", "b", "c"] as [NodeName] {
+            cluster.boot(name)
+            cluster.view(of: [name])
+            if name != "a" { cluster.start([Child(id: "x", kind: "ok")], on: name) }
+        }
+        cluster.run(.seconds(1))
+        // Both instances are slow to end, so the target accepts both moves before it begins for either.
+        cluster.lingering = Set(cluster.live.flatMap(\.instances.keys))
+        cluster.cut("b", "c")
+        cluster.view(of: ["a", "b", "c"], for: ["a"], idle: ["b", "c"])
+        cluster.view(of: ["a", "b"], for: ["b"], idle: ["b"])
+        #expect(cluster.run(.seconds(1)) { cluster["b"].running.isEmpty })
+        cluster.view(of: ["a", "c"], for: ["c"], idle: ["c"])
+        #expect(cluster.run(.seconds(1)) { cluster["c"].running.isEmpty })
+        for node in cluster.live {
+            for instance in node.instances.keys where cluster.lingering.contains(instance) {
+                cluster.post(.instanceEnded(instance, .stopped), to: node.name)
+                cluster.run(.milliseconds(100))
+            }
+        }
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"], idle: ["b", "c"])
+        cluster.run(.seconds(30))
+        #expect(cluster.hosts(of: "x") == ["a"])
+        for node in cluster.live {
+            let last = node.notes.last { if case .locked = $0 { true } else { false } }
+            #expect(last == .locked(false), "\(node.name)")
+        }
+    }
+
     @Test("quorum is reported as regained after a first view that lacks the hub's own node")
     func emptyFirstView() {
         let cluster = HubCluster()
