@@ -196,7 +196,8 @@ struct UnsavedChangeTests {
             try await local.cast { try await $0.keep(line) }
             line.cents = 3
             await #expect(throws: RemoteError.self) { try await local.fail() }
-            #expect(try await [local.line().cents, local.changes()] == [1, 2])
+            #expect(try await local.line().cents == 1)
+            #expect(try await local.changes() == 2)
             try await cluster.crash(host)
             #expect(try await cluster.hub[Counting.self, "a"].changes() == 2)
         }

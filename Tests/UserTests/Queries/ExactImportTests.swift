@@ -258,7 +258,7 @@ struct ExactImportTests {
         let state = Odd.State(
             sums: [Decimal(sign: .minus, exponent: 120, significand: 7), Decimal(1) / 3, Decimal(UInt64.max) * 1_000],
             doubles: [.greatestFiniteMagnitude, .leastNonzeroMagnitude, 0x1p53, 0x1p54 + 4, 1e22, 1e23, -.infinity],
-            floats: [.greatestFiniteMagnitude, .leastNonzeroMagnitude, 0x1p24, 0x1p25 + 4, 0.1],
+            floats: [.greatestFiniteMagnitude, .leastNonzeroMagnitude, 0x1p24, Float(0x1p25).nextUp, 0.1],
             dates: [.distantPast, .distantPast - 1e9, .distantFuture, Date(timeIntervalSince1970: 1e300)],
             wide: [.min, .max], huge: .max, time: .nanoseconds(-1), shapes: [.dot, .line(1, name: "")],
             labels: ["a.b": .text("5"), "": nil, "1": .number(5)], texts: [nil, "", " {a} ", "\\N"])
