@@ -20,11 +20,12 @@ private struct Stage {
     var remains: InstanceEnd.Remains?
     var id: InstanceID { InstanceID(child: "c", epoch: life.mailbox.epoch) }
 
-    init(isHidden: Bool = false, isConcurrent: Bool = false) {
+    init(isHidden: Bool = false, isConcurrent: Bool = false, isUnacknowledged: Bool = false) {
         var order = StartOrder(
             child: Child(id: "c", kind: "k"), epoch: Self.epoch, activation: .fresh, cause: .start,
             deadline: .seconds(9))
         (order.isHidden, facts.isConcurrent, facts.handsOver) = (isHidden, isConcurrent, true)
+        order.isUnacknowledged = isUnacknowledged
         life = InstanceState(order, isConcurrent: isConcurrent)
     }
 
@@ -94,7 +95,7 @@ private struct Stage {
                     .handOver(HandoverOrder(instance: id, state: duplicate)),
                     .handOver(HandoverOrder(instance: id, state: Self.state)),
                     .open(OpenOrder(instance: id, epoch: id.epoch, activation: .handedOver)),
-                    .snapshotAsked(reader: nil),
+                    .snapshotAsked(reader: nil), .acknowledged,
                     .renew(Epoch(Stamp(time: number, incarnation: Incarnation(rawValue: 1)))),
                     .initializing(within: .seconds(9)),
                 ]))
@@ -121,7 +122,7 @@ struct InstanceStateTests {
     func anyOrder() throws {
         for seed in 1...UInt64(2_000) {
             var chance = SeededGenerator(seed: seed)
-            var stage = Stage(isHidden: seed % 3 == 0, isConcurrent: seed % 5 == 0)
+            var stage = Stage(isHidden: seed % 3 == 0, isConcurrent: seed % 5 == 0, isUnacknowledged: seed % 6 == 1)
             stage.facts.copies = chance.pick([.none, .atIntervals, .synchronous])
             (stage.facts.hasSystemState, stage.facts.hearsRole) = (chance.below(2) == 0, chance.below(2) == 0)
             stage.facts.keepsStateAfterFailure = seed % 4 != 0
@@ -262,6 +263,18 @@ struct InstanceStateTests {
         stage.settle()
         #expect(stage.reports.last == .sealed(stage.id, Stage.state) && stage.life.body == .due)
         #expect(stage.checker.faults == [])
+    }
+
+    @Test("calls and the body wait until the start is acknowledged, also after a suspension")
+    func unacknowledged() {
+        var stage = Stage(isUnacknowledged: true)
+        stage.settle()
+        for event in [InstanceEvent.changed, .suspend, .resume] {
+            stage.post(event)
+            #expect(stage.life.phase == .serving && !stage.life.mailbox.isOpen && stage.life.body == .due)
+        }
+        stage.post(.acknowledged)
+        #expect(stage.life.mailbox.isOpen && stage.life.body == .runs)
     }
 
     @Test("the end of one pause does not open a mailbox that another holds")

@@ -28,6 +28,7 @@ struct HubStep: Sendable {
         var renewals: [RenewOrder] = []
         var suspended: [InstanceID] = []
         var resumed: [InstanceID] = []
+        var acknowledged: [InstanceID] = []
         var answers: [(id: UInt64, answers: [ChildAnswer])] = []
         var finished: [(id: UInt64, isRolledBack: Bool)] = []
         var failed: [(id: UInt64, fault: OperationFault)] = []
@@ -59,6 +60,7 @@ struct HubStep: Sendable {
     mutating func renew(_ order: RenewOrder) { ensureRest(); rest?.renew(order) }
     mutating func suspend(_ instance: InstanceID) { ensureRest(); rest?.suspended.append(instance) }
     mutating func resume(_ instance: InstanceID) { ensureRest(); rest?.resumed.append(instance) }
+    mutating func acknowledge(_ instance: InstanceID) { ensureRest(); rest?.acknowledged.append(instance) }
     mutating func tell(_ note: HubNote) { ensureRest(); rest?.notes.append(note) }
     /// Emits a note before the other effects of this step.
     mutating func announce(_ note: HubNote) { ensureRest(); rest?.first.append(note) }
@@ -100,6 +102,7 @@ extension HubStep.Rest {
         for index in handed.indices { rename(&handed[index].instance) }
         for index in suspended.indices { rename(&suspended[index]) }
         for index in resumed.indices { rename(&resumed[index]) }
+        for index in acknowledged.indices { rename(&acknowledged[index]) }
     }
 
     fileprivate mutating func answer(_ operation: UInt64, _ settled: [ChildAnswer]) {

@@ -142,6 +142,7 @@ extension Hosting {
         guard let child = children.remove(index) else { return }
         let slot = child.slot.slot
         if !updates.isEmpty { updates[slot] = nil }
+        unacknowledged.remove(slot)
         hub.registry.noteArrival(of: slot, under: nil)
         hub.registry.removeCopy(of: slot)
         hub.registry.unpin(slot)

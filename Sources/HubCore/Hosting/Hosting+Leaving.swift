@@ -59,6 +59,10 @@ extension Hosting {
             !child.isMerging, !staysAfterGivingUp(child, &hub)
         else { return }
         if child.phase == .active, !child.isStateOnly, hub.isStuck(slot, before: owner) { return }
+        // The target would take calls at once.
+        if unacknowledged.contains(slot), child.phase == .active {
+            return wake(index, at: hub.now.advanced(by: Limits.moveBackoffMinimum), &hub)
+        }
         // The child waits out `staysUntil`. A draining node skips a wait that the strategy asked for, and so does a
         // move that the instance deferred, because both are decided anew below. A backoff is skipped only for a last
         // try.

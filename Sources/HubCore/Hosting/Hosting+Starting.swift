@@ -138,6 +138,7 @@ extension Hosting {
             order.priority = starts.leave(with: priority, at: hub.now)
         }
         order.isHidden = hosted.arriving != nil
+        order.isUnacknowledged = !order.isHidden && unacknowledged.contains(slot)
         order.isStateOnly = stop != nil || hub.barsInstances(of: slot)
         if order.isStateOnly != hosted.isStateOnly { children.change(index) { $0.isStateOnly = order.isStateOnly } }
         order.state = kept?.state
@@ -219,6 +220,7 @@ extension Hosting {
         }
         if let move = child.arriving { delayNextMove(index, since: move.madeAt, &hub) }
         if !updates.isEmpty { recordUpdate(child.slot.slot, &hub) }
+        acknowledgeIfHeld(child.slot.slot, &hub)
         show(index, &hub)
     }
 

@@ -8,6 +8,7 @@ struct Hosting: Equatable, Sendable {
     var starts: WaitingStarts
     /// Starting children that are not published yet, in start order.
     var withheld = ChunkedQueue<Withheld>()
+    var unacknowledged = UnacknowledgedStarts()
     var recovery = RetryScan()
     /// At most one for each child. It is forgotten with the child's entry.
     var updates: [Slot: ArgumentUpdate] = [:]

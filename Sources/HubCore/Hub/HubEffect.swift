@@ -28,6 +28,8 @@ package enum HubEffect: Equatable, Sendable {
     case suspendInstances([InstanceID])
     /// Undo a suspension: restart the bodies and admit calls.
     case resumeInstances([InstanceID])
+    /// Enough members know of these new processes: begin the bodies and run the calls that wait. Not answered.
+    case acknowledgeInstances([InstanceID])
     /// Report the number of finished turns; each is answered by `turnsCounted`.
     case countTurns([InstanceID])
     /// Close the mailboxes of the instances that are idle and saved; all are answered by one `instancesPassivated`.
@@ -81,6 +83,7 @@ extension HubEffect {
         case .unsealInstances(let instances): instances.map { ($0, .unseal) }
         case .suspendInstances(let instances): instances.map { ($0, .suspend) }
         case .resumeInstances(let instances): instances.map { ($0, .resume) }
+        case .acknowledgeInstances(let instances): instances.map { ($0, .acknowledged) }
         default: []
         }
     }

@@ -312,6 +312,10 @@ extension HubMachine {
             stamp: recorded.stamp, position: recorded.position.number, isOurs: !request.isDeclared, isFirst: true)
         hub.decided.set(state, of: place, slot: recorded.slot)
         acknowledgements.watch(recorded.slot, place, &hub)
+        // A child that wakes is known to exist, and the store knows of an unregistered one.
+        if item.sleptUnder == .none, hub.registry.isRegistered(recorded.slot), hub.neededHolders > 1 {
+            hosting.unacknowledged.insert(recorded.slot, at: recorded.position)
+        }
         reconcile(recorded.slot)  // start in this step, so that the copy is replicated with the desired entry
         if isStartUnderWay(recorded.slot) { hub.registry.clean(recorded.slot) }  // no need to reconcile again
     }

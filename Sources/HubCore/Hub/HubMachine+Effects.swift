@@ -39,6 +39,7 @@ extension HubStep.Rest {
         if !handed.isEmpty { effects.append(.handOver(handed)) }
         if !suspended.isEmpty { effects.append(.suspendInstances(suspended)) }
         if !resumed.isEmpty { effects.append(.resumeInstances(resumed)) }
+        if !acknowledged.isEmpty { effects.append(.acknowledgeInstances(acknowledged)) }
     }
 
     fileprivate func end(_ effects: inout [HubEffect]) {

@@ -36,6 +36,7 @@ extension HubMachine {
         case .queued, .claiming, .starting, .hidden, .opening, .ending: return "\(child.phase)"
         case .active:
             if child.move != nil { return "moving" }
+            if hosting.unacknowledged.contains(child.slot.slot) { return "not known to enough members yet" }
             if child.mayPassivate { return "falling asleep" }
             if child.isMerging || child.countedUntil != nil { return "meeting a duplicate" }
             return child.isSuspended || child.epoch.stamp < hub.incarnationBegan ? "being resumed" : nil

@@ -56,6 +56,7 @@ extension HubMachine {
                 for search in searches.work(&hub) { tell(search) }
                 isIdle = false
             }
+            if hosting.unacknowledged.awaitsHolders, hosting.acknowledgeStarts(&hub) { isIdle = false }
             if acknowledgements.answerReplicatedItems(hosting.children, &hub) { isIdle = false }
             act()
         }
@@ -89,8 +90,8 @@ extension HubMachine {
         flushDue = nil
         hub.hasUrgentNews = false
         if hub.registry.needsChoice { hub.chooseRecipients() }
-        hub.registry.flush(
-            isAwaited: acknowledgements.isAwaiting, at: hub.now, budget: &hub.budget, into: &hub.step.actions)
+        let isAwaited = acknowledgements.isAwaiting || hosting.unacknowledged.awaitsHolders
+        hub.registry.flush(isAwaited: isAwaited, at: hub.now, budget: &hub.budget, into: &hub.step.actions)
     }
 
     /// Returns whether to ask the driver for another batch, and notes that it was asked. A half-spent budget also needs
@@ -105,6 +106,7 @@ extension HubMachine {
             || hosting.canAnswerQueuedOffer || searches.hasWork || watches.hasWork || hub.stops.hasQueued
             || (hub.budget <= 0 && hasFirstView && unregistered.hasWork)
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
+            || (hub.budget <= 0 && hosting.canAcknowledge(&hub))
         isContinued = hasMore || hub.budget < Limits.batchWork / 2
         return isContinued
     }

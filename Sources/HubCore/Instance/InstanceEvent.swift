@@ -20,6 +20,8 @@ package indirect enum InstanceEvent: Sendable {
     case renew(Epoch)
     case suspend
     case resume
+    /// Enough members know of the process, so calls and the body need not wait any more.
+    case acknowledged
 
     // The start.
     /// The initializer is still running, and may take this much longer.

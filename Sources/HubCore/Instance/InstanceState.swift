@@ -144,6 +144,8 @@ package struct InstanceState: Sendable {
     /// It was made for a move, and has not served.
     var isHidden: Bool
     var hasServed = false
+    /// Too few members know of its start.
+    package private(set) var isUnacknowledged: Bool
     /// `false` once its hub has no more use for a report, as after a failed start.
     var reportsEnd = true
     var isReportingStart = false
@@ -157,6 +159,7 @@ package struct InstanceState: Sendable {
     package init(_ order: StartOrder, isConcurrent: Bool = false) {
         mailbox = Mailbox(epoch: order.epoch, concurrent: isConcurrent, held: true)
         isHidden = order.isHidden
+        isUnacknowledged = order.isUnacknowledged
     }
 
     /// Whether the end of a turn must be followed by `changed`.
@@ -263,7 +266,8 @@ package struct InstanceState: Sendable {
         case (.resume, .serving) where mailbox.isSuspended:
             _ = mailbox.open()  // No call waits at a suspended mailbox.
             tell(.active, step)
-            if isPaused { _ = mailbox.seal() }
+            if isPaused || isUnacknowledged { _ = mailbox.seal() }
+        case (.acknowledged, _): isUnacknowledged = false
         case (.quorumOfStandby(let hasQuorum), .serving): tell(hasQuorum ? .active : .passive, step)
         // The hub does not suspend an instance that it has told to end, so the lost quorum cancels its turns here.
         case (.quorumLost, _) where phase == .ending || pauses.contains(where: \.isLingering):
@@ -320,10 +324,11 @@ package struct InstanceState: Sendable {
 
     /// Opens the mailbox if nothing pauses it, and starts or cancels the body as needed.
     private mutating func steerMailboxAndBody(_ step: inout Step) {
-        if phase == .serving, !isPaused, !mailbox.isSuspended, case let turns = mailbox.open(), !turns.isEmpty {
+        let serves = phase == .serving && !isUnacknowledged
+        if serves, !isPaused, !mailbox.isSuspended, case let turns = mailbox.open(), !turns.isEmpty {
             step.add(.runTurns(turns))
         }
-        let mayRun = phase == .serving && !mailbox.isRetired && !step.facts.isPenalized && !isBodyBarred
+        let mayRun = serves && !mailbox.isRetired && !step.facts.isPenalized && !isBodyBarred
         if body == .runs, !mayRun {
             body = .cancelled
             step.add(.cancelBody)

@@ -128,6 +128,8 @@ package struct OpenChunk: Hashable, Sendable {
     package fileprivate(set) var placedIn: UInt64 = 0
     /// The node that each child was last sent to, by position, and when the chunk was first sent.
     package fileprivate(set) var sent: Sent?
+    /// The positions of the children that were sent to more than one node.
+    fileprivate var redirected: Set<UInt8> = []
 
     package struct Sent: Hashable, Sendable {
         var nodes: [NodeName?]
@@ -210,7 +212,11 @@ extension AskedOperation {
         if let chunk = position(of: chunk) {
             let nodes = open[chunk].sent?.nodes ?? Array(repeating: nil, count: open[chunk].items.count)
             var sent = OpenChunk.Sent(nodes: nodes, at: open[chunk].sent?.at ?? now, stamp: stamp)
-            for place in places { sent.nodes[Int(place)] = node }
+            for place in places {
+                if let earlier = exchange(&sent.nodes[Int(place)], with: node), earlier != node {
+                    open[chunk].redirected.insert(place)
+                }
+            }
             open[chunk].sent = sent
         }
         let place = askedNodes.firstIndex { $0 >= node } ?? askedNodes.count
@@ -310,6 +316,13 @@ extension AskedOperation {
         guard phase == .asking, let position = position(of: chunk), Int(place) < open[position].items.count,
             open[position].items[Int(place)] == .waiting
         else { return false }
+        // This refusal would tell the caller that nothing was done, but an earlier owner on the other side may have
+        // done it. A wake's callers need only know that their calls were not executed.
+        if outcome == .failed(.partitioned), open[position].redirected.contains(place),
+            case .start(_, let options) = work, !options.isSpeculative, options.priority == nil
+        {
+            return false
+        }
         open[position].items[Int(place)] = .unseen(outcome, stamp)
         return true
     }

@@ -5,12 +5,14 @@ internal import DequeModule
 /// A FIFO queue of finished starts, stops and changes whose answers wait until enough members have acknowledged their
 /// registry entry. A member that has the entry is a *holder*.
 ///
-/// Each requesting node has its own queue, because it counts as a holder for its own requests.
+/// Each requesting node has its own queues, because it counts as a holder for its own requests. Its starts queue apart,
+/// because only they wait for a quorum.
 package struct HolderQueue: Equatable, Sendable {
     private var queues: [RequesterQueue] = []
 
     private struct RequesterQueue: Hashable, Sendable {
         var asker: NodeName
+        var hasStarts: Bool
         var entries = Deque<Entry>()
     }
 
@@ -31,10 +33,11 @@ package struct HolderQueue: Equatable, Sendable {
 
     package var isEmpty: Bool { queues.allSatisfy { $0.entries.isEmpty } }
 
-    package mutating func append(_ entry: Entry, asker: NodeName) {
-        let index = queues.firstIndex { $0.asker >= asker } ?? queues.count
+    package mutating func append(_ entry: Entry, asker: NodeName, isStart: Bool = false) {
+        let index =
+            queues.firstIndex { $0.asker > asker || ($0.asker == asker && $0.hasStarts == isStart) } ?? queues.count
         if index == queues.count || queues[index].asker != asker {
-            queues.insert(RequesterQueue(asker: asker), at: index)
+            queues.insert(RequesterQueue(asker: asker, hasStarts: isStart), at: index)
         }
         queues[index].entries.append(entry)
     }
@@ -42,9 +45,9 @@ package struct HolderQueue: Equatable, Sendable {
     /// Removes up to `limit` items whose entry is sufficiently replicated.
     ///
     /// - Parameter isHeld: whether enough members hold the entry written at this position.
-    package mutating func take(limit: Int, _ isHeld: (UInt64, NodeName) -> Bool) -> [Entry] {
+    package mutating func take(limit: Int, hasQuorum: Bool = true, _ isHeld: (UInt64, NodeName) -> Bool) -> [Entry] {
         var taken: [Entry] = []
-        for index in queues.indices {
+        for index in queues.indices where hasQuorum || !queues[index].hasStarts {
             while taken.count < limit, let entry = queues[index].entries.first,
                 isHeld(entry.position, queues[index].asker)
             {

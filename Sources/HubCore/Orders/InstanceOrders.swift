@@ -13,6 +13,8 @@ package struct StartOrder: Equatable, Sendable {
     package var place = UInt32.none
     /// The instance is unreachable until it is opened.
     package var isHidden = false
+    /// Calls and the body wait for ``InstanceEvent/acknowledged``.
+    package var isUnacknowledged = false
     /// Make an instance that carries the child's state but runs none of its code: after that code crashed a node, or to
     /// save a stop.
     package var isStateOnly = false

@@ -145,17 +145,20 @@ extension Acknowledgements {
 
     // MARK: - Holders
 
-    /// Answers a completed item once enough members hold its desired entry.
+    /// Answers a completed item once enough members hold its desired entry. A start also waits for a quorum, because a
+    /// majority of the members that are left on this side would not keep the others from denying the child.
     mutating func awaitHolders(
         _ outcome: ChildOutcome, _ stamp: Stamp, _ position: LogPosition, _ slot: Slot, _ place: ItemPlace,
         _ hub: inout HubContext
     ) {
         guard let asker = hub.decided.asker(of: place.chunk) else { return }
-        if position.number == 0 || isHeld(position.number, asker, &hub) {
+        let isStart = if case .started = outcome { true } else { false }
+        if position.number == 0 || (!(isStart && hub.isPartitioned) && isHeld(position.number, asker, &hub)) {
             return say(.decided(outcome.held(by: holders(position, asker, &hub)), stamp: stamp), place, &hub)
         }
         hub.decided.set(.holding(outcome, stamp: stamp, position: position.number), of: place, slot: slot)
-        holding.append(HolderQueue.Entry(item: place, slot: slot, position: position.number), asker: asker)
+        holding.append(
+            HolderQueue.Entry(item: place, slot: slot, position: position.number), asker: asker, isStart: isStart)
     }
 
     /// The number of nodes that have the entry, counting the requester even if it has not acknowledged it yet.
@@ -177,7 +180,7 @@ extension Acknowledgements {
     mutating func answerHeld(_ hub: inout HubContext) {
         var queue = holding
         holding = HolderQueue()
-        let entries = queue.take(limit: max(1, hub.budget)) { isHeld($0, $1, &hub) }
+        let entries = queue.take(limit: max(1, hub.budget), hasQuorum: !hub.isPartitioned) { isHeld($0, $1, &hub) }
         holding = queue
         hub.budget -= entries.count
         for entry in entries {

@@ -286,7 +286,7 @@ extension HostedHub {
         case .send(let message, let peer): send(message, to: peer)
         case .startInstances(let orders): for order in orders { make(order) }
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .stopInstances, .renewInstances,
-            .suspendInstances, .resumeInstances, .sleepInstances:
+            .suspendInstances, .resumeInstances, .acknowledgeInstances, .sleepInstances:
             break
         case .countTurns(let instances): for instance in instances { count(instance) }
         case .passivateInstances(let instances): passivate(instances)

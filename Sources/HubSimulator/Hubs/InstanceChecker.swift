@@ -63,6 +63,7 @@ struct InstanceChecker {
         epoch = life.mailbox.epoch
         for effect in effects { check(effect, life) }
         expect(!life.mailbox.isOpen || (phase == .serving && !life.isPaused), "calls start only while it serves")
+        expect(!life.isUnacknowledged || (!life.mailbox.isOpen && !life.isBodyRunning), "nothing runs unacknowledged")
         expect(!isHandedOver || (!life.mailbox.isOpen && life.mailbox.runningCount == 0), "no turn follows a handover")
         expect(
             !hasPassivated || (phase >= .ending && life.mailbox.runningCount == 0 && !isLastStateTaken),

@@ -10,7 +10,8 @@ package import HubCore
 extension HubEffect: Described {
     package enum Kind: UInt8, CaseIterable, Sendable {
         case send, startInstances, openInstances, handOver, sealInstances, unsealInstances, countTurns, stopInstances,
-            renewInstances, suspendInstances, resumeInstances, publish, answer, finished, ask, place, drained,
+            renewInstances, suspendInstances, resumeInstances, acknowledgeInstances, publish, answer, finished, ask,
+            place, drained,
             continueWork, tell, record
     }
 
@@ -29,6 +30,7 @@ extension HubEffect: Described {
         case .unsealInstances(let instances): (.unsealInstances, "unseal \(instances)")
         case .suspendInstances(let instances): (.suspendInstances, "suspend \(instances)")
         case .resumeInstances(let instances): (.resumeInstances, "resume \(instances)")
+        case .acknowledgeInstances(let instances): (.acknowledgeInstances, "acknowledge \(instances)")
         case .passivateInstances(let instances): (.stopInstances, "doze \(instances)")
         case .sleepInstances(let instances): (.stopInstances, "sleep \(instances)")
         case .countTurns(let instances): (.countTurns, "count \(instances)")

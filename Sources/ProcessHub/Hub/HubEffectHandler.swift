@@ -138,7 +138,7 @@ final class HubEffectHandler: Sendable {
         case .startInstances(let orders):
             instances.start(orders, for: owner)
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .renewInstances, .suspendInstances,
-            .resumeInstances, .sleepInstances:
+            .resumeInstances, .acknowledgeInstances, .sleepInstances:
             for (instance, order) in effect.instanceOrders { instances.post(order, to: instance, of: owner) }
         case .countTurns(let activations): count(activations)
         case .passivateInstances(let activations): passivate(activations)

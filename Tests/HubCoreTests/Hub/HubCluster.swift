@@ -28,6 +28,8 @@ final class HubCluster {
         var instances: [InstanceID: State] = [:]
         /// What the instances have counted: the state of a `cart`.
         var counts: [InstanceID: Int] = [:]
+        /// The children whose instances take no calls until enough members know of their starts.
+        var unacknowledged: Set<ChildID> = []
         var rows: [ChildID: ReadRow.Content] = [:]
         /// How often in a row children failed, as its readers see it.
         var failures: [ChildID: Int] = [:]
@@ -362,6 +364,7 @@ final class HubCluster {
             for instance in instances where node.instances[instance] == .suspended {
                 node.instances[instance] = .running
             }
+        case .acknowledgeInstances(let instances): node.unacknowledged.subtract(instances.map(\.child))
         case .passivateInstances(let instances):
             let (passivating, busy) = (
                 instances.filter { idle.contains($0.child) }, instances.filter { !idle.contains($0.child) }
@@ -540,6 +543,7 @@ final class HubCluster {
                 doubled.append(instance.child)
             }
             node.instances[instance] = .made
+            if order.isUnacknowledged { node.unacknowledged.insert(instance.child) }
             arguments[instance] = order.child.arguments
             if order.isStateOnly { node.husks.insert(instance) }
             if order.finishesStop {

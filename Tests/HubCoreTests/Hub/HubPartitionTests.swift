@@ -122,6 +122,51 @@ struct HubPartitionTests {
         }
     }
 
+    @Test(
+        "a new process takes no call, and its start does not succeed, until a majority knows of it",
+        arguments: ["ok", "slow"] as [ProcessKind], [true, false])
+    func startWhileCutOff(kind: ProcessKind, isNoticed: Bool) {
+        let names: [NodeName] = ["a", "b", "c", "d", "e"]
+        let cluster = cluster(names, MajorityQuorum(), children: false)
+        for near in names.prefix(2) { for far in names.dropFirst(2) { cluster.cut(near, far) } }
+        let start = cluster.start(ids.map { Child(id: $0, kind: kind) }, on: "a")
+        cluster.run(.seconds(1))
+        let started = names.prefix(2).map { running(cluster, on: $0) }
+        #expect(started.allSatisfy { !$0.isEmpty })
+        if isNoticed { split(cluster, [["a", "b"], ["c", "d", "e"]]) }
+        cluster.run(.seconds(1))
+        #expect(names.prefix(2).map { cluster[$0].unacknowledged } == started)
+        #expect(cluster.answers[start]?.values.contains { if case .started = $0 { true } else { false } } != true)
+        cluster.heal()
+        cluster.view(of: names)
+        cluster.run(.seconds(20))
+        #expect(cluster.runsOnceEverywhere(started.flatMap { $0 }))
+        #expect(cluster.live.allSatisfy { $0.unacknowledged.isDisjoint(with: $0.running) })
+    }
+
+    @Test("a start that the other side may have carried out is not refused", arguments: [true, false])
+    func startBeforeCutOff(heals: Bool) throws {
+        let cluster = cluster(["a", "b", "c"], MajorityQuorum(), children: false)
+        let start = cluster.start(ids.map { Child(id: $0, kind: "slow") }, on: "a")
+        cluster.run(.milliseconds(100))
+        split(cluster, [["a"], ["b", "c"]])
+        cluster.run(.seconds(3))
+        let elsewhere = running(cluster, on: "b").union(running(cluster, on: "c"))
+        try #require(!elsewhere.isEmpty)
+        if heals {
+            cluster.heal()
+            cluster.view(of: ["a", "b", "c"])
+        }
+        #expect(cluster.run { cluster.finished[start] != nil })
+        for id in elsewhere {
+            switch try #require(cluster.answers[start]?[id]) {
+            case .started: #expect(heals)
+            case .failed(.deadlinePassed): #expect(!heals)
+            case let outcome: Issue.record("\(id): \(outcome)")
+            }
+        }
+    }
+
     @Test("quorum is reported as regained after a first view that lacks the hub's own node")
     func emptyFirstView() {
         let cluster = HubCluster()
