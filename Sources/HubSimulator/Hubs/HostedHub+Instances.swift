@@ -111,7 +111,9 @@ extension HostedHub {
     func give(_ order: InstanceEvent, to id: InstanceID) {
         let child = id.child
         switch order {
-        case .stop: world.stir(child, of: self.id)
+        case .stop(let order):
+            world.stir(child, of: self.id)
+            if order.cause == .shutdown { world.shutDown.insert(id.epoch) }
         case .renew(let epoch): world.epochs.ordered(InstanceID(child: child, epoch: epoch), on: self)
         case .open(let order):
             let opened = InstanceID(child: child, epoch: order.epoch)
