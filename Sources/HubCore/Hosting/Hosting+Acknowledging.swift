@@ -7,7 +7,7 @@
 // A `position` is that of the entry in this node's log of registry changes, and a *holder* is a member that has
 // acknowledged the log up to there.
 
-/// The children that this node has started, and whose instances wait for enough holders.
+/// The children that this node has started or taken over, and whose instances wait for enough holders.
 struct UnacknowledgedStarts: Equatable, Sendable {
     fileprivate struct Start: Equatable, Sendable {
         var slot: Slot
@@ -34,6 +34,15 @@ struct UnacknowledgedStarts: Equatable, Sendable {
 }
 
 extension Hosting {
+    /// Makes a child that this node takes over wait too, because its former host may have ended before there were enough
+    /// holders. An older entry has spread with the periodic exchanges, and sending it again would only slow the failover.
+    mutating func awaitHolders(ifStartIsRecent slot: Slot, at present: Stamp, _ hub: inout HubContext) {
+        guard hub.registry.isRegistered(slot), hub.neededHolders > 1,
+            !present.isLate(for: hub.registry.since(of: slot), by: hub.settings.registry.antiEntropy * 4)
+        else { return }
+        unacknowledged.insert(slot, at: hub.registry.replicateAgain(slot))
+    }
+
     /// Whether the oldest start has enough holders. Without a quorum the view is too small to say so.
     mutating func canAcknowledge(_ hub: inout HubContext) -> Bool {
         guard let first = unacknowledged.queue.first, !hub.isPartitioned else { return false }

@@ -17,7 +17,10 @@ extension Hosting {
         var child = HostedChild(slot: hub.registry.reference(to: slot), epoch: agreed ?? own, cause: cause)
         child.isUnfenced = cause != .move
         if cause == .start { withhold(slot, &hub) }
-        if cause == .failover { hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node)) }
+        if cause == .failover {
+            hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node))
+            awaitHolders(ifStartIsRecent: slot, at: own.stamp, &hub)
+        }
         if let stop = arrival?.stop {
             let starter = hub.registry.starter(of: slot)
             hub.stops.adopt(

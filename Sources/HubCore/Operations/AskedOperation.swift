@@ -128,8 +128,9 @@ package struct OpenChunk: Hashable, Sendable {
     package fileprivate(set) var placedIn: UInt64 = 0
     /// The node that each child was last sent to, by position, and when the chunk was first sent.
     package fileprivate(set) var sent: Sent?
-    /// The positions of the children that were sent to more than one node.
-    fileprivate var redirected: Set<UInt8> = []
+    /// The positions of the children that were sent more than once. Even one recipient may have forwarded them to
+    /// different nodes.
+    fileprivate var repeated: Set<UInt8> = []
 
     package struct Sent: Hashable, Sendable {
         var nodes: [NodeName?]
@@ -202,9 +203,10 @@ extension AskedOperation {
         phase = .telling
     }
 
-    /// Whether a request is sent for this child. A rollback skips the children whose start failed.
+    /// Whether a request is sent for this child. A rollback skips the children whose start has surely failed.
     private func isAskedFor(_ index: Int) -> Bool {
         guard case .undo(_, let failed) = work else { return true }
+        if case .failed(.inDoubt) = failed[index] { return true }
         return !(failed[index]?.isFailure ?? false)
     }
 
@@ -212,10 +214,8 @@ extension AskedOperation {
         if let chunk = position(of: chunk) {
             let nodes = open[chunk].sent?.nodes ?? Array(repeating: nil, count: open[chunk].items.count)
             var sent = OpenChunk.Sent(nodes: nodes, at: open[chunk].sent?.at ?? now, stamp: stamp)
-            for place in places {
-                if let earlier = exchange(&sent.nodes[Int(place)], with: node), earlier != node {
-                    open[chunk].redirected.insert(place)
-                }
+            for place in places where exchange(&sent.nodes[Int(place)], with: node) != nil {
+                open[chunk].repeated.insert(place)
             }
             open[chunk].sent = sent
         }
@@ -316,15 +316,18 @@ extension AskedOperation {
         guard phase == .asking, let position = position(of: chunk), Int(place) < open[position].items.count,
             open[position].items[Int(place)] == .waiting
         else { return false }
-        // This refusal would tell the caller that nothing was done, but an earlier owner on the other side may have
-        // done it. A wake's callers need only know that their calls were not executed.
-        if outcome == .failed(.partitioned), open[position].redirected.contains(place),
-            case .start(_, let options) = work, !options.isSpeculative, options.priority == nil
-        {
-            return false
+        var outcome = outcome
+        if case .failed(let fault) = outcome, fault.dependsOnNode, open[position].repeated.contains(place) {
+            outcome = .failed(afterEarlierRequest(fault))
         }
         open[position].items[Int(place)] = .unseen(outcome, stamp)
         return true
+    }
+
+    /// What the caller is told of a refusal if an earlier request for the child is unanswered. A wake's callers need only
+    /// know that their calls were not executed.
+    func afterEarlierRequest(_ fault: ChildFault) -> ChildFault {
+        if case .start(_, let options) = work, options.isWake { fault } else { .inDoubt(fault) }
     }
 
     /// An owner's answer that was not yet visible in this node's registry.

@@ -47,6 +47,18 @@ package enum ChildFault: Hashable, Sendable {
     case overloaded
     /// A strategy or the target of a move refused the child.
     case refused(String)
+    /// A refusal of a request that was sent before. Another node may have carried out that earlier one.
+    indirect case inDoubt(ChildFault)
+
+    /// Whether this depends on the node that was asked, so that another might have done the work.
+    var dependsOnNode: Bool {
+        switch self {
+        case .noOwner, .tooManyHops, .partitioned, .leaving, .overloaded: true
+        case .alreadyStarted, .duplicate, .unknown, .unknownParent, .startFailed, .deadlinePassed, .rolledBack,
+            .refused, .inDoubt:
+            false
+        }
+    }
 }
 
 package struct ChildAnswer: Equatable, Sendable {

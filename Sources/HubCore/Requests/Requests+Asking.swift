@@ -127,7 +127,9 @@ extension Requests {
                 continue
             }
             if let why = refusal(of: operation.work, index, &hub) {
-                failed.append(ItemAnswer(place: place, result: .decided(.failed(.refused(why)), stamp: .zero)))
+                let wasSent = open.sent?.nodes[Int(place)] != nil
+                let fault = wasSent ? operation.afterEarlierRequest(.refused(why)) : .refused(why)
+                failed.append(ItemAnswer(place: place, result: .decided(.failed(fault), stamp: .zero)))
                 continue
             }
             if hub.candidates.balances { balance(index, of: &operation, &hub) }

@@ -124,7 +124,7 @@ struct DesiredChecker {
                 break
             }
             if isUnchanged { held.check(holders, hub, answer) }
-        case .failed(.deadlinePassed), .failed(.leaving), .failed(.rolledBack):
+        case .failed(.deadlinePassed), .failed(.inDoubt), .failed(.leaving), .failed(.rolledBack):
             loosen(&entry, work, until: now + Self.longestInFlight)
             fall(&entry, work, hub)
         case .failed(.startFailed): fall(&entry, work, hub)

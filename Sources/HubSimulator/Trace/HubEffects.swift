@@ -148,6 +148,7 @@ extension ChildFault {
         case .rolledBack: .rolledBack
         case .leaving: .leaving
         case .partitioned: .partitioned
+        case .inDoubt(let refusal): refusal.kind
         // Not produced yet: an operation without an owner waits for its deadline.
         case .noOwner, .refused: nil
         // Needs 65 536 concurrent operations on one node.

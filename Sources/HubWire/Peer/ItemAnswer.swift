@@ -126,6 +126,7 @@ extension ChildFault {
         case .tooManyHops: writer.u8(FaultTag.tooManyHops.rawValue)
         case .deadlinePassed(let accepted):
             writer.u8((accepted ? FaultTag.deadlinePassedAfterAcceptance : .deadlinePassed).rawValue)
+        case .inDoubt: writer.u8(FaultTag.deadlinePassed.rawValue)  // Only a requester concludes this, for its caller.
         case .rolledBack: writer.u8(FaultTag.rolledBack.rawValue)
         case .partitioned: writer.u8(FaultTag.partitioned.rawValue)
         case .leaving: writer.u8(FaultTag.leaving.rawValue)

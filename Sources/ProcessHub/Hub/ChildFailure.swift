@@ -66,6 +66,10 @@ extension HubError {
             self.init(.overloaded, "\(child): too many operations are in progress", outcome: .notExecuted)
         case .refused(let reason):
             self.init(.invalidConfiguration, "\(child): \(reason)", outcome: .notExecuted)
+        case .inDoubt(let fault):
+            let refusal = HubError(fault, of: child)
+            let doubt = "Another node may have carried out an earlier request"
+            self.init(refusal.code, "\(refusal.message). \(doubt)", outcome: .unknown)
         }
     }
 

@@ -291,7 +291,7 @@ struct HubClusterTests {
         cluster.run(.seconds(2))
         #expect(cluster.answers[start]?["x"] == nil)
         cluster.run(.seconds(30))
-        #expect(cluster.answers[start]?["x"] == .failed(.tooManyHops))
+        #expect(cluster.answers[start]?["x"] == .failed(.inDoubt(.tooManyHops)))
     }
 
     @Test("epochs grow over a restart of the whole cluster (S2)")

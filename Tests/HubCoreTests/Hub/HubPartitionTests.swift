@@ -144,8 +144,31 @@ struct HubPartitionTests {
         #expect(cluster.live.allSatisfy { $0.unacknowledged.isDisjoint(with: $0.running) })
     }
 
-    @Test("a start that the other side may have carried out is not refused", arguments: [true, false])
-    func startBeforeCutOff(heals: Bool) throws {
+    @Test("a process that is taken over waits for a majority only if its start is recent", arguments: [true, false])
+    func takeoverWhileCutOff(isRecent: Bool) throws {
+        let names: [NodeName] = ["a", "b", "c", "d", "e"]
+        let cluster = cluster(names, MajorityQuorum(), children: !isRecent)
+        cluster.run(.seconds(90))
+        for near in names.prefix(2) { for far in names.dropFirst(2) { cluster.cut(near, far) } }
+        if isRecent { cluster.start(children, on: "a") }
+        cluster.run(.seconds(1))
+        let lost = running(cluster, on: "a")
+        cluster.kill("a")
+        cluster.departures = [Departure("a", cluster["a"].incarnation, .ended)]
+        cluster.view(of: Array(names.dropFirst()))
+        cluster.run(.seconds(3))
+        let taken = running(cluster, on: "b").intersection(lost)
+        try #require(!taken.isEmpty)
+        #expect(cluster["b"].unacknowledged.intersection(taken) == (isRecent ? taken : []))
+        cluster.heal()
+        cluster.view(of: Array(names.dropFirst()))
+        cluster.run(.seconds(20))
+        #expect(cluster.runsOnceEverywhere(Array(lost)))
+        #expect(cluster.live.allSatisfy { $0.unacknowledged.isDisjoint(with: $0.running) })
+    }
+
+    @Test("the refusal of a start that the other side may have carried out is in doubt")
+    func startBeforeCutOff() throws {
         let cluster = cluster(["a", "b", "c"], MajorityQuorum(), children: false)
         let start = cluster.start(ids.map { Child(id: $0, kind: "slow") }, on: "a")
         cluster.run(.milliseconds(100))
@@ -153,18 +176,35 @@ struct HubPartitionTests {
         cluster.run(.seconds(3))
         let elsewhere = running(cluster, on: "b").union(running(cluster, on: "c"))
         try #require(!elsewhere.isEmpty)
-        if heals {
-            cluster.heal()
-            cluster.view(of: ["a", "b", "c"])
+        for id in elsewhere { #expect(cluster.answers[start]?[id] == .failed(.inDoubt(.partitioned))) }
+        let later = cluster.start([Child(id: "later", kind: "ok")], on: "a")
+        #expect(cluster.run { cluster.finished[later] != nil })
+        #expect(cluster.answers[later]?["later"] == .failed(.partitioned))
+    }
+
+    @Test(
+        "any node's refusal of a repeated request is in doubt, and a rollback includes its child",
+        arguments: [.overloaded, .tooManyHops, .noOwner, .leaving, .partitioned] as [ChildFault],
+        [StartOptions.FailurePolicy.continue, .rollBack])
+    func refusedRepeat(fault: ChildFault, onFailure: StartOptions.FailurePolicy) throws {
+        let cluster = cluster(["a", "b", "c"], MajorityQuorum())
+        let id = try #require(running(cluster, on: "b").min())
+        let stop = cluster.stop([id], on: "a")
+        #expect(cluster.run { cluster.finished[stop] != nil })
+        // The first request is carried out and its answer lost. The second is refused, as by another owner.
+        var answers = 0
+        cluster.censor = { message in
+            guard case .operation(.answered(let key, let chunk, let items)) = message,
+                case .decided(.started, _)? = items.first?.result
+            else { return message }
+            answers += 1
+            let refusal = ItemAnswer(place: 0, result: .decided(.failed(fault), stamp: .zero))
+            return answers == 1 ? nil : .operation(.answered(key, chunk: chunk, [refusal]))
         }
+        let start = cluster.start([Child(id: id, kind: "ok")], on: "a", StartOptions(onFailure: onFailure))
         #expect(cluster.run { cluster.finished[start] != nil })
-        for id in elsewhere {
-            switch try #require(cluster.answers[start]?[id]) {
-            case .started: #expect(heals)
-            case .failed(.deadlinePassed): #expect(!heals)
-            case let outcome: Issue.record("\(id): \(outcome)")
-            }
-        }
+        #expect(cluster.answers[start]?[id] == .failed(.inDoubt(fault)))
+        #expect(running(cluster, on: "b").contains(id) == (onFailure == .continue))
     }
 
     @Test("quorum is reported as regained after a first view that lacks the hub's own node")

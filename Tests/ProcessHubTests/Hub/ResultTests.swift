@@ -93,6 +93,7 @@ struct ResultTests {
             (.deadlinePassed(accepted: false), .unknown), (.noOwner, .notExecuted), (.tooManyHops, .notExecuted),
             (.partitioned, .notExecuted), (.leaving, .notExecuted), (.overloaded, .notExecuted),
             (.refused("no"), .notExecuted), (.duplicate, .notExecuted), (.unknown, .notExecuted),
+            (.inDoubt(.overloaded), .unknown),
         ])
     func outcomes(fault: ChildFault, outcome: Outcome) {
         #expect(HubError(fault, of: "c").outcome == outcome)
