@@ -48,9 +48,10 @@ regressions)
         xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
             sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }' "$release" ||
         status=1
+    if [ "${PHUB_SAMPLE:-}" = 1 ]; then seeds=4; else seeds=12; fi
     for profile in "${production[@]}"; do
         echo "== $profile"
-        "$release" --seeds 12 --nodes 3 --keep-going --profile "$profile" | grep -v '^never: \|coverage points' || status=1
+        "$release" --seeds "$seeds" --nodes 3 --keep-going --profile "$profile" | grep -v '^never: \|coverage points' || status=1
     done
     [ "$status" = 0 ] || exit 1
     echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, the scenarios and the profiles: no violation"

@@ -64,7 +64,7 @@ struct ReleaseTableTests {
 
     @Test(
         "the outcome is what the check has said, and no answered call is lost", .needs(.fullRun),
-        arguments: FullRun.cases(rows))
+        arguments: FullRun.table(rows))
     func drive(row: Row) async throws {
         let harms = try await TableRun.harms(of: row)
         let ruledOut: [Harm] =

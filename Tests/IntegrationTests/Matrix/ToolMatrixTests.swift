@@ -338,7 +338,7 @@ struct MatrixCell: Sendable, CustomStringConvertible {
 
 @Suite("Every tool with every feature of an entity", .live)
 struct ToolMatrixTests {
-    @Test("the four rules for tools hold", .needs(.fullRun), arguments: FullRun.cases(Feature.allCases))
+    @Test("the four rules for tools hold", .needs(.fullRun), arguments: FullRun.table(Feature.allCases))
     func column(_ feature: Feature) async throws {
         let stage = MatrixStage()
         @Sendable func cells(in cluster: AdminCluster) -> [MatrixCell] {
