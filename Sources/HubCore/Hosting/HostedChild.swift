@@ -97,10 +97,14 @@ package struct HostedChild: Hashable, Sendable {
         self.cause = cause
     }
 
-    private var known: Rare { rare.isEmpty ? .none : rare[0] }
+    // `Rare` is large, and each place that copies it gets kilobytes of code. So one field is read at a time, and the
+    // only copy is in `changeRare`.
+    @inline(__always)
+    private func read<Field>(_ field: (Rare) -> Field) -> Field { rare.isEmpty ? field(.none) : field(rare[0]) }
 
+    @inline(never)
     private mutating func changeRare(_ change: (inout Rare) -> Void) {
-        var known = known
+        var known = rare.first ?? .none
         change(&known)
         if known == .none { rare = [] } else { rare = [known] }
     }
@@ -141,25 +145,25 @@ extension HostedChild {
     }
 
     package var history: RestartHistory {
-        get { known.history }
+        get { read { $0.history } }
         set { changeRare { $0.history = newValue } }
     }
 
     package var restartAt: Instant {
-        get { known.restartAt }
+        get { read { $0.restartAt } }
         set { changeRare { $0.restartAt = newValue } }
     }
 
     /// The highest epoch of a duplicate instance that this one has won against.
     package var met: Epoch {
-        get { known.met }
+        get { read { $0.met } }
         set { changeRare { $0.met = newValue } }
     }
 
     /// The instance's original epoch if it was renewed, else `.none`. Its end may be reported under any epoch from this
     /// one on, because it may have ended before a renewal reached it.
     package var begun: Epoch {
-        get { known.begun }
+        get { read { $0.begun } }
         set { changeRare { $0.begun = newValue } }
     }
 
@@ -167,7 +171,7 @@ extension HostedChild {
     var firstEpoch: Epoch { begun == .none ? epoch : begun }
 
     /// The last epoch under which the child may have saved a state here, or `.none`.
-    package var lastFenced: Epoch { isUnfenced ? known.fenced : epoch }
+    package var lastFenced: Epoch { isUnfenced ? read { $0.fenced } : epoch }
 
     /// Records that the fence of an epoch is complete. It may be an epoch from before the last renewal.
     mutating func noteFenced(_ fenced: Epoch) {
@@ -189,12 +193,12 @@ extension HostedChild {
 
     /// Whether the last failed move ended because its target did not take the state.
     package var wasRefused: Bool {
-        get { known.wasRefused }
+        get { read { $0.wasRefused } }
         set { changeRare { $0.wasRefused = newValue } }
     }
 
     package var failedMoves: UInt8 {
-        get { known.failedMoves }
+        get { read { $0.failedMoves } }
         set { changeRare { $0.failedMoves = newValue } }
     }
 
@@ -206,14 +210,14 @@ extension HostedChild {
 
     /// The end of the wait before the child's next move.
     package var staysUntil: Instant {
-        get { known.staysUntil }
+        get { read { $0.staysUntil } }
         set { changeRare { $0.staysUntil = newValue } }
     }
 
     /// The instance's finished turns (method executions) plus one, as last counted; 0 if not counted. The counts decide
     /// which of two duplicate instances survives.
     package var turns: UInt64 {
-        get { known.turns }
+        get { read { $0.turns } }
         set { changeRare { $0.turns = newValue } }
     }
 
@@ -225,13 +229,13 @@ extension HostedChild {
 
     /// The highest epoch of a duplicate when the last conflict began. Unlike with `met`, that one may still win.
     package var duplicate: Epoch {
-        get { known.duplicate }
+        get { read { $0.duplicate } }
         set { changeRare { $0.duplicate = newValue } }
     }
 
     /// The higher epoch because of which a replica or the store last refused this child's state.
     var outranker: Epoch {
-        get { known.outranker }
+        get { read { $0.outranker } }
         set { changeRare { $0.outranker = newValue } }
     }
 
@@ -243,44 +247,44 @@ extension HostedChild {
 
     /// How long running turns may take to finish before a move.
     package var retention: Duration {
-        get { known.retention }
+        get { read { $0.retention } }
         set { changeRare { $0.retention = newValue } }
     }
 
     /// The initializer is waiting for the hub, so it does not count toward the limit on parallel starts.
     package var waitsForHub: Bool {
-        get { known.waitsForHub }
+        get { read { $0.waitsForHub } }
         set { changeRare { $0.waitsForHub = newValue } }
     }
 
     /// A restart was requested. The next instance starts after this one ends.
     package var isToRestart: Bool {
-        get { known.isToRestart }
+        get { read { $0.isToRestart } }
         set { changeRare { $0.isToRestart = newValue } }
     }
 
     /// The next instance does without what its predecessor had not saved while it ran.
     var isFresh: Bool {
-        get { known.isFresh }
+        get { read { $0.isFresh } }
         set { changeRare { $0.isFresh = newValue } }
     }
 
     /// One of the instance's own turns awaits its stop, so the stop is acknowledged before the instance ends.
     package var isLetGo: Bool {
-        get { known.isLetGo }
+        get { read { $0.isLetGo } }
         set { changeRare { $0.isLetGo = newValue } }
     }
 
     /// The child's first instance had to wait for the authority, and none has started since. Its ``cause`` is then that
     /// of a restart, because another node may have run the child meanwhile.
     var isStartPutOff: Bool {
-        get { known.isStartPutOff }
+        get { read { $0.isStartPutOff } }
         set { changeRare { $0.isStartPutOff = newValue } }
     }
 
     /// The instance is merging a duplicate's state and must not move.
     package var isMerging: Bool {
-        get { known.isMerging }
+        get { read { $0.isMerging } }
         set { changeRare { $0.isMerging = newValue } }
     }
 

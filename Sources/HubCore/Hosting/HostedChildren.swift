@@ -116,7 +116,8 @@ private struct Counted: OptionSet {
 
     init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    @inline(__always)
+    // Inlined, this would add 10 kB to each caller of `change`.
+    @inline(never)
     init(_ child: HostedChild?) {
         self = []
         guard let child else { return }
@@ -134,6 +135,7 @@ private struct Counted: OptionSet {
 }
 
 extension HostedChildren.Counts {
+    @inline(never)
     mutating func move(_ before: Counted, _ after: Counted) {
         starting += Self.change(.starting, before, after)
         waiting += Self.change(.waiting, before, after)

@@ -73,6 +73,7 @@ enum NameBytes {
     }
 
     @usableFromInline
+    @inline(never)
     static func equalBytes(_ left: String, _ right: String) -> Bool {
         guard left.utf8.count == right.utf8.count else { return false }
         return with(left, right) { same(UnsafeRawBufferPointer($0), UnsafeRawBufferPointer($1)) }
@@ -99,11 +100,13 @@ enum NameBytes {
     }
 
     @usableFromInline
+    @inline(never)
     static func precedes(_ left: String, _ right: String) -> Bool {
         with(left, right) { $0.lexicographicallyPrecedes($1) }
     }
 
     @usableFromInline
+    @inline(never)
     static func hash(_ text: String, into hasher: inout Hasher) {
         if text.utf8.withContiguousStorageIfAvailable({ hash(UnsafeRawBufferPointer($0), into: &hasher) }) == nil {
             Array(text.utf8).withUnsafeBytes { hash($0, into: &hasher) }
