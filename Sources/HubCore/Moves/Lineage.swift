@@ -70,7 +70,9 @@ extension Lineage {
         guard other.earlier.count < Limits.earlierLineages else { return nil }
         let known = Set([other.id.stamp] + other.earlier.map(\.lineage.stamp))
         // Only first lineages count. A branch carries the epoch of an instance that may have begun before the fork.
-        let own = ([id] + earlier.map(\.lineage)).filter { $0.number == 0 && $0 != .zero }.map(\.stamp).max()
+        var lineages = [id]
+        lineages += earlier.map(\.lineage)
+        let own: Stamp? = lineages.filter { $0.number == 0 && $0 != .zero }.map(\.stamp).max()
         return own.flatMap { known.contains($0) ? nil : $0 }
     }
 }

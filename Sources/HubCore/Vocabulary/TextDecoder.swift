@@ -38,7 +38,10 @@ package struct TextDecoder: Sendable {
         guard isBigEndian || start == [0xFF, 0xFE] || start.last == 0 else {
             return String(validating: bytes, as: UTF8.self)
         }
-        let units = stride(from: 1, to: bytes.count, by: 2).map { UInt16(bytes[$0]) << 8 | UInt16(bytes[$0 - 1]) }
+        let units = stride(from: 1, to: bytes.count, by: 2).map { (index: Int) -> UInt16 in
+            let (high, low) = (UInt16(bytes[index]), UInt16(bytes[index - 1]))
+            return high << 8 | low
+        }
         guard 2 * units.count == bytes.count else { return nil }
         return String(validating: isBigEndian ? units.map(\.byteSwapped) : units, as: UTF16.self)
     }

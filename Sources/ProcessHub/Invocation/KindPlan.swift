@@ -99,10 +99,10 @@ final class KindPlan: Sendable {
 
     /// Finds a method among the kind's own, and those that the library adds.
     func method(_ name: MethodName) -> MethodPlan? {
-        methods[name] ?? [reportMethod, entity?.presence, entity?.step].lazy.compactMap(\.self).first {
-            $0.name == name
-        }
-            ?? entity?.edits.first { $0.name == name }
+        if let own = methods[name] { return own }
+        let library: [MethodPlan?] = [reportMethod, entity?.presence, entity?.step]
+        for case let method? in library where method.name == name { return method }
+        return entity?.edits.first { $0.name == name }
     }
 
     var allMethods: [MethodPlan] {

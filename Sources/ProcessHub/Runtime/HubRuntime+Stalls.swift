@@ -19,9 +19,9 @@ extension HubRuntime {
     func stalls(of children: [ChildID]) -> [ProcessStall] {
         if children.isEmpty { return [] }
         let now = Clock.elapsed()
-        var stalls =
-            driver.inspect { $0.stalls(of: children, at: now) } + durability.driver.inspect { $0.stalls(of: children) }
-            + driver.inspect { machine in children.compactMap { machine.deferredMove(of: $0, at: now) } }
+        var stalls = driver.inspect { $0.stalls(of: children, at: now) }
+        stalls += durability.driver.inspect { $0.stalls(of: children) }
+        stalls += driver.inspect { machine in children.compactMap { machine.deferredMove(of: $0, at: now) } }
         for child in children where !stalls.contains(where: { $0.child == child }) {
             if let stall = handler.transactions?.held.withLock({ $0.stall(of: child, at: now) }) {
                 stalls.append(stall)

@@ -87,8 +87,11 @@ package struct FailingWork: Codable, Hashable, Sendable {
     package static func shown(_ all: [FailingWork]) -> (shown: [FailingWork], more: Int) {
         var seen: Set<[String]> = []
         let distinct = all.filter { seen.insert([$0.hub, $0.id, $0.sort]).inserted }
-        let shown = Dictionary(grouping: distinct, by: \.sort).sorted { $0.key < $1.key }.flatMap { _, work in
-            work.sorted { $0.id < $1.id }.prefix(ObservationLimits.failingOfSort)
+        let sorts: [String: [FailingWork]] = Dictionary(grouping: distinct, by: \.sort)
+        var shown: [FailingWork] = []
+        for (_, work) in sorts.sorted(by: { $0.key < $1.key }) {
+            let sorted = work.sorted { $0.id < $1.id }
+            shown += sorted.prefix(ObservationLimits.failingOfSort)
         }
         return (shown, distinct.count - shown.count)
     }

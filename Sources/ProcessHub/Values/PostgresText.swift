@@ -49,8 +49,12 @@ extension Data {
     /// Reads a `bytea` such as `\x00ff`.
     init?(postgresBytes text: String) {
         guard text.utf8.starts(with: #"\x"#.utf8) else { return nil }
-        let digits = text.utf8.dropFirst(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+        let digits: [Int] = text.utf8.dropFirst(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
         guard digits.count == text.utf8.count - 2, digits.count.isMultiple(of: 2) else { return nil }
-        self.init(stride(from: 0, to: digits.count, by: 2).map { UInt8(16 * digits[$0] + digits[$0 + 1]) })
+        func byte(at index: Int) -> UInt8 {
+            let (high, low): (Int, Int) = (digits[index], digits[index + 1])
+            return UInt8(16 * high + low)
+        }
+        self.init(stride(from: 0, to: digits.count, by: 2).map(byte))
     }
 }
