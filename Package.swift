@@ -17,11 +17,22 @@ let settings: [SwiftSetting] = [
 let searched =
     settings + (Context.environment["PHUB_OPTIMISE"] == "1" ? [.unsafeFlags(["-O", "-assert-config", "Debug"])] : [])
 
-/// Naming a trait turns the default ones off, so the others enable these too.
-let usual: Set<String> = isVendored ? [] : ["Admin", "Etcd"]
+// SwiftPM passes several traits to the compiler in a varying order, and then compiles the whole package again. So the
+// larger traits do not enable Admin and Etcd. Each is accepted in their place, and most programs need a single one.
+#if compiler(>=6.2.1)
+    let larger: Set<String> = ["Standard", "Postgres", "SQLite"]
+    let implied: Set<String> = []
+#else
+    // In Swift 6.2.0 a condition needs all of its traits, and not just one.
+    let larger: Set<String> = []
+    let implied: Set<String> = ["Admin", "Etcd"]
+#endif
 /// A package is fetched only if one of its uses is unconditional or has its trait.
-let admin = isVendored ? nil : TargetDependencyCondition.when(traits: ["Admin"])
-let etcd = isVendored ? nil : TargetDependencyCondition.when(traits: ["Etcd"])
+let admin = TargetDependencyCondition.when(traits: larger.union(["Admin"]))
+let etcd = TargetDependencyCondition.when(traits: larger.union(["Etcd"]))
+/// Lets `#if` see a trait also when a larger one stands for it.
+func define(_ trait: String) -> SwiftSetting { .define(trait, .when(traits: larger.union([trait]))) }
+
 /// A project that has a copy of this package chooses Hummingbird's traits itself.
 let serverTraits: Set<Package.Dependency.Trait> = isVendored ? [] : [.defaults]
 
@@ -47,12 +58,12 @@ let package = Package(
         .executable(name: "phub-sim", targets: ["phub-sim"]),
     ],
     traits: [
-        .default(enabledTraits: usual),
+        .default(enabledTraits: ["Standard"]),
         .trait(name: "Admin", description: "HubAdmin, HubGateway, HubSecret, HubCommand and phub."),
         .trait(name: "Etcd", description: "HubEtcd, a store and an authority in etcd."),
-        .trait(name: "SQLite", description: "HubSQLite. Needs the system's SQLite.", enabledTraits: usual),
-        .trait(
-            name: "Postgres", description: "The driver of HubPostgres. Needs the system's libpq.", enabledTraits: usual),
+        .trait(name: "Standard", description: "All of Admin and Etcd.", enabledTraits: implied),
+        .trait(name: "SQLite", description: "Standard, and HubSQLite. Needs SQLite.", enabledTraits: implied),
+        .trait(name: "Postgres", description: "Standard, and HubPostgres. Needs libpq.", enabledTraits: implied),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
@@ -159,7 +170,7 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ],
-            swiftSettings: settings),
+            swiftSettings: settings + [define("Etcd")]),
         .target(
             name: "HubTesting",
             dependencies: [
@@ -198,7 +209,7 @@ let package = Package(
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTPTypes", package: "swift-nio-extras", condition: admin),
             ],
-            swiftSettings: settings),
+            swiftSettings: settings + [define("Admin")]),
         .target(
             name: "HubGateway",
             dependencies: [
@@ -392,7 +403,7 @@ let package = Package(
             dependencies: [
                 "phub", "body-program", "handoff-program", "Handoff", "ProcessHub", "HubAdmin", "HubCommand",
                 "HubMetrics", "HubSecret", "HubTesting", "DemoProcesses", "phub-demo", "DemoCommands", "phubSupport",
-                "trap-program", "cluster-program", "HubClient", "HubGateway", "HubWire",
+                "trap-program", "cluster-program", "phub-sim", "HubClient", "HubGateway", "HubWire",
                 "TestPostgres", "TestSupport",
                 .product(name: "Hummingbird", package: "hummingbird", condition: admin),
                 .product(name: "Instrumentation", package: "swift-distributed-tracing"),
@@ -426,12 +437,14 @@ let package = Package(
     ]
 )
 
+// SwiftPM links all tests into one program. So dev/suite.sh names the test targets that it needs, and the others go.
+if let wanted = Context.environment["PHUB_TEST_TARGETS"]?.split(separator: " ") {
+    package.targets.removeAll { $0.isTest && !wanted.contains($0.name[...]) }
+}
+
 if isVendored {
     // The copy has only the libraries and phub.
     let absent = ["HubSimulator", "phub-sim", "phub-demo", "GenerateDocumentation"]
     package.products.removeAll { absent.contains($0.name) }
     package.targets.removeAll { absent.contains($0.name) || $0.isTest || $0.path?.hasPrefix("Tests/") == true }
-    // SwiftPM passes several traits to the compiler in a varying order, and then compiles the whole package again. So
-    // the usual ones are always on here, which leaves a project with Postgres alone.
-    for target in package.targets { target.swiftSettings? += [.define("Admin"), .define("Etcd")] }
 }
