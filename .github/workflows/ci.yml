@@ -21,6 +21,12 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$PWD"
+      # A cache cannot be replaced, so each run saves its own, and starts from the newest.
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/swift-process-hub
+          key: ci-${{ github.run_id }}
+          restore-keys: ci-
       - run: .ci/run ${{ github.event_name == 'schedule' && 'nightly' || '' }}
 
   macos:

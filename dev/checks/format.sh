@@ -8,5 +8,5 @@ cd "$(dirname "$0")/../.."
 ulimit -Sn 8192 2> /dev/null || true
 
 # The sibling packages symlink our sources; lint only their own files.
-find Benchmarks Fuzz Examples dev -name '*.swift' -not -path '*/.build*' -print0 |
+find Benchmarks Fuzz Examples dev .ci -name '*.swift' -not -path '*/.build*' -print0 |
     xargs -0 swift format lint --strict --parallel --recursive Sources Tests Plugins Package.swift
