@@ -93,7 +93,9 @@ private struct SecretAuthority: Sendable {
         }
         let groups = Set((0...bytes.count - 4).map { bytes[$0..<$0 + 4] })
         let steps = zip(bytes, bytes.dropFirst()).count { abs(Int($0) - Int($1)) <= 1 }
-        let isPattern = Set(bytes).count < 8 || groups.count < bytes.count * 2 / 3 || steps > bytes.count * 3 / 4
+        let repeats: Bool = groups.count < bytes.count * 2 / 3
+        let counts: Bool = steps > bytes.count * 3 / 4
+        let isPattern = Set(bytes).count < 8 || repeats || counts
         let isSample = ["secret", "password", "change", "example", "openssl"].contains {
             secret.lowercased().contains($0)
         }

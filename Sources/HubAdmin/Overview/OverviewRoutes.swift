@@ -50,11 +50,13 @@ struct OverviewRoutes: Sendable {
         let failing = failing(all.flatMap(\.failing), all.flatMap { $0.stalled ?? [] })
         let deploys = ReleaseStart.deploys(among: all.flatMap { $0.releases ?? [] })
         let events = all.flatMap(\.events)
-        let work = FailingWork.shown(await jobs.failing + all.flatMap { $0.failingWork ?? [] })
+        let failingWork: [FailingWork] = all.flatMap { $0.failingWork ?? [] }
+        let work = FailingWork.shown(await jobs.failing + failingWork)
+        let reportedCount: Int = all.reduce(0) { $0 &+ $1.failingCount }
         return OverviewAnswer(
             cluster: node.clusterName.rawValue, time: ShownTime.now, access: access?.rawValue,
             nodes: living.map { $0.with(reports[NodeName($0.name)]) }, dead: dead, failing: failing,
-            failingCount: max(failing.count, counts.failing, all.reduce(0) { $0 &+ $1.failingCount }),
+            failingCount: max(failing.count, counts.failing, reportedCount),
             quarantines: node.hubs.flatMap { hub in
                 hub.quarantinesOfMembers.suffix(ObservationLimits.shownFailures).map {
                     ShownQuarantine(
@@ -99,16 +101,16 @@ struct OverviewRoutes: Sendable {
             // A quarantined process may have an instance, which only keeps its state.
             let held = hub.quarantinesOfMembers.compactMap(\.child).suffix(ObservationLimits.shownFailures)
             let stalls = Dictionary(grouping: stalled.filter { $0.hub == hub.id.rawValue }) { ChildID($0.id) }
-            return Set(last.keys).union(down + held).union(stalls.keys).compactMap(hub.knownChild).map { entry in
+            let ids: Set<ChildID> = Set(last.keys).union(down).union(held).union(stalls.keys)
+            return ids.compactMap(hub.knownChild).map { entry in
                 ShownProcess(entry, in: hub.id).with(last[entry.id], stalls[entry.id]?.first, in: hub)
             }
         }
         // Processes with a known cause come first, and among them those with the most failures.
         func rank(_ process: ShownProcess) -> (Int, Int, String) {
-            (
-                process.failure == nil && (process.held ?? process.stalled) == nil ? 1 : 0,
-                -(process.failure?.count ?? 0), process.id
-            )
+            let hasCause: Bool = process.failure != nil || process.held != nil || process.stalled != nil
+            let failures: Int = process.failure?.count ?? 0
+            return (hasCause ? 0 : 1, -failures, process.id)
         }
         return Array(failing.sorted { rank($0) < rank($1) }.prefix(ObservationLimits.shownFailures))
     }

@@ -59,9 +59,11 @@ public final class Hub: Sendable {
             id, configuration, kinds: kinds, instances: node.instances, clock: node.components.clock(of: id),
             distance: MembershipSettings.distance(roundTrip: node.network.roundTrip))
         runtime.histories.keep(under: node.traits.labels["version"] ?? "")
-        try runtime.hooks.add(
-            configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
-                + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)
+        let hooks = [
+            configuration.distribution.hooks, configuration.migration.hooks, configuration.partition.hooks,
+            configuration.synchronization.hooks, configuration.redundancy.hooks, configuration.hooks,
+        ]
+        try runtime.hooks.add(Array(hooks.joined()))
         try jobs?.checkBackfills(in: self)
         if node.traits.weight > 0 { try configuration.requireStore(for: ownKinds) }
         try node.admit(runtime)
