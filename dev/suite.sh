@@ -18,7 +18,7 @@ targets_with() {
 
 FILTER=${FILTER:-}
 if [ -z "${TARGETS:-}" ]; then
-    [ -n "$FILTER" ] || fail "name a suite, as in: make suite FILTER=MailboxTests" 64
+    [ -n "$FILTER" ] || fail "name a suite, as in: make suite FILTER=NodeMembersTests" 64
     TARGETS=$(targets_with '(struct|class|enum|actor) \w+Tests') ||
         TARGETS=$(targets_with '(struct|class|enum|actor|func) \w+') || fail "no test matches '$FILTER'" 64
 fi
