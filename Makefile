@@ -14,7 +14,7 @@ test:
 	dev/build.sh --build-tests $(OPTIONS)
 	swift test --skip-build $(OPTIONS) $(if $(SKIP),--skip '$(SKIP)')
 
-# One suite of any target, as in: make suite FILTER=MailboxTests
+# One suite of any target, as in: make suite FILTER=NodeMembersTests
 suite:
 	@dev/suite.sh
 

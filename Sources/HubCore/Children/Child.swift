@@ -67,10 +67,11 @@ public struct Child: Hashable, Sendable {
 extension Child {
     /// This child after an update. Only its state says what a sleeper's arguments are, so a higher revision marks them
     /// as newer than those of an old desired entry.
-    func with(arguments: [UInt8]) -> Child {
+    func updated(to new: Child) -> Child {
         var child = self
-        child.arguments = arguments
-        if idle != nil, arguments != self.arguments, revision < .max { child.revision += 1 }
+        child.arguments = new.arguments
+        if !new.tags.isEmpty { child.tags = new.tags }
+        if idle != nil, new.arguments != arguments, revision < .max { child.revision += 1 }
         return child
     }
 }
@@ -119,6 +120,10 @@ extension StartFault {
     /// The stored specification of a child that may sleep has a higher revision than its desired entry.
     package static let outdatedSpecification = StartFault(.startFailed, "its stored specification is newer")
 
+    /// A start has met a child that has given up.
+    static let gaveUp = StartFault(
+        .gaveUp, "it has given up: remove the cause, and then use hub.restart or phub restart")
+
     /// The node has refused or dropped the wake because it is overloaded. The process itself has not failed.
     package init(_ bottleneck: Bottleneck) { self = Self.refusedWakes[Int(bottleneck.rawValue)] }
 
@@ -155,7 +160,7 @@ extension StartFault {
 
     /// The code and the reason that ``init(_:_:)`` was given.
     package var refusal: (code: HubError.Code, reason: String)? {
-        let codes: [HubError.Code] = [.trapped, .quarantined, .startFailed, .overloaded]
+        let codes: [HubError.Code] = [.trapped, .quarantined, .startFailed, .overloaded, .gaveUp]
         guard case .initializerThrew(let text) = self, let code = codes.first(where: { text.hasPrefix("\($0): ") })
         else { return nil }
         return (code, String(text.dropFirst("\(code): ".count)))

@@ -11,8 +11,11 @@ package struct Copy: Hashable, Sendable {
     package var version: UInt64
     /// `false` if the instance is ending, and none follows it on this node, or if the child has given up.
     package var goesOn: Bool
+    /// The start that the instance belongs to, or zero. See `Registry+Starts.swift`.
+    package var start: Stamp
 
-    package init(epoch: Epoch, status: Status, version: UInt64 = 0, goesOn: Bool = true) {
+    package init(epoch: Epoch, status: Status, version: UInt64 = 0, goesOn: Bool = true, start: Stamp = .zero) {
+        self.start = start
         self.epoch = epoch
         self.status = status
         self.version = version
@@ -33,7 +36,8 @@ package struct Copy: Hashable, Sendable {
         case moved(to: NodeName, Epoch)
         /// The target of the move with this epoch has the state, and waits for the source's commit. → active, or gone
         case prepared(Epoch)
-        /// A replica that holds state until it is promoted. → active, or gone
+        /// The target of a move is being made, or waits for the state. Only a stop waits for it. → prepared, active, or
+        /// gone
         case passive
 
         /// Whether the child runs on the node, or is about to.

@@ -14,6 +14,23 @@ package struct DesiredChild: Equatable, Sendable {
     package var content: Content
     /// Which instances and states a stop applies to, if it is limited. With `operationID`, it encodes ``stopReason``.
     package var scope: StopScope?
+    package var past = Past()
+
+    /// What an entry keeps of those that it has replaced, for the nodes that have missed them. 2.0 drops it.
+    package struct Past: Equatable, Sendable {
+        /// The starts of the id up to this stamp have ended, whatever the epochs of their instances.
+        package var lastStop: Stamp
+        /// The start's first `since`, if overriding a tombstone has raised that.
+        package var originalSince: Stamp?
+        /// The operation that made the start, if another one has changed the child since.
+        package var starter: RequestID?
+
+        package init(lastStop: Stamp = .zero, originalSince: Stamp? = nil, starter: RequestID? = nil) {
+            self.lastStop = lastStop
+            self.originalSince = originalSince
+            self.starter = starter
+        }
+    }
 
     /// - Parameter since: the stamp of the original start (for a change) or of a request that was decided late.
     ///   Defaults to `stamp`.

@@ -34,13 +34,18 @@ extension HubContext {
     /// Writes a child's tombstone. It covers only the current start, so a later start that has not reached this node
     /// still wins.
     ///
-    /// - Parameter askedAt: the tombstone also covers the starts up to this request.
-    mutating func stopDesiring(of slot: Slot, because reason: StopReason, askedAt: Stamp = .zero) {
+    /// - Parameters:
+    ///   - askedAt: the tombstone also covers the starts up to this request.
+    ///   - lastStop: its scope spares no instance of the starts up to this one.
+    mutating func stopDesiring(
+        of slot: Slot, because reason: StopReason, askedAt: Stamp = .zero, lastStop: Stamp = .zero
+    ) {
         let id = registry.id(of: slot)
         let since = max(registry.since(of: slot), askedAt)
         let isUnregistered = !registry.isRegistered(slot) && (reason == .sleep || endsUnregistered(id, slot))
         _ = registry.setStopped(
-            id, because: reason, since: since, isUnregistered: isUnregistered, at: now, into: &step.actions)
+            id, because: reason, since: since, lastStop: lastStop, isUnregistered: isUnregistered, at: now,
+            into: &step.actions)
     }
 
     /// Whether an unregistered child's stop need not be replicated, because other nodes find its tombstone in the

@@ -109,7 +109,7 @@ extension HubContext {
     ///
     /// - Returns: `nil` if the nodes have left.
     mutating func ownerOfPlaced(
-        _ id: ChildID, _ found: Registry.Found, _ kind: ProcessKind, on nodes: [NodeName], _ isRecorded: Bool
+        _ id: ChildID, _ found: Registry.Found, _ kind: ProcessKind?, on nodes: [NodeName], _ isRecorded: Bool
     ) -> NodeName? {
         if candidates.areAway(nodes) { return nil }
         if isRecorded, let owner = candidates.owner(ofHash: found.hash) { return owner }
@@ -118,11 +118,15 @@ extension HubContext {
 
     func isRunning(_ found: Registry.Found) -> Bool { found.slot.map { registry.desired(of: $0) == .running } ?? false }
 
-    /// Whether a start goes to the hash owner first, even if that lacks the kind. An entity's id has only one kind, and a
+    /// Whether a start must be put in order with those of other kinds. An entity's id has only one kind, and a
     /// speculative start gives way to the stored one.
+    func needsOrder(_ child: Child, _ found: Registry.Found, isSpeculative: Bool) -> Bool {
+        !isSpeculative && !isRunning(found) && !settings.entities.contains(child.kind)
+    }
+
+    /// Whether a start goes to the hash owner first, even if that lacks the kind.
     mutating func startsAtHashOwner(_ child: Child, _ found: Registry.Found, isSpeculative: Bool) -> Bool {
-        !isSpeculative && (!candidates.places || child.link != nil) && !isRunning(found)
-            && !settings.entities.contains(child.kind)
+        (!candidates.places || child.link != nil) && needsOrder(child, found, isSpeculative: isSpeculative)
     }
 
     /// The nodes for a new child. Defaults to this node, because the requester has already consulted the strategy.

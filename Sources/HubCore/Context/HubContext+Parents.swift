@@ -19,7 +19,7 @@ enum Ancestry: Equatable {
 extension HubContext {
     mutating func ancestry(of slot: Slot) -> Ancestry {
         guard let link = registry.families.link(of: slot) else { return .root(slot) }
-        return ancestry(link, since: registry.since(of: slot))
+        return ancestry(link, since: registry.originalSince(of: slot))
     }
 
     /// The link of a child that is about to start. It belongs to whichever start its parent has by now.
@@ -43,14 +43,16 @@ extension HubContext {
             return .ended(link.parent, by: stop.operation)
         }
         guard let parent = found.slot, let start, start >= link.start else { return .unknown(link.parent) }
-        // A later start has replaced a tombstone that this node has not seen. That does not follow for a declared
-        // parent, which a node starts anew if it boots without contact with the others.
-        if start > max(since, link.start), !settings.declared.contains(link.parent) {
+        // A second start counts as a stop of the first, whose tombstone this node may have missed. That does not hold
+        // for a declared parent, which a node starts anew if it boots without contact with the others.
+        let began = registry.originalSince(of: parent)
+        let isSecondStart = began > max(since, link.start) && !settings.declared.contains(link.parent)
+        if isSecondStart || registry.hasEnded(link.start, of: parent) {
             return .ended(link.parent, by: nil)
         }
         guard let next = registry.families.link(of: parent) else { return .root(parent) }
         // Starts on two sides of a split may have made a longer chain, or a circle.
-        return depth < Limits.treeDepth ? ancestry(next, since: start, depth: depth + 1) : .unknown(next.parent)
+        return depth < Limits.treeDepth ? ancestry(next, since: began, depth: depth + 1) : .unknown(next.parent)
     }
 
     /// The last stop of a parent that this node knows of. One that a running instance is about to override is none.

@@ -68,7 +68,10 @@ struct HubContext: Equatable, Sendable {
         self.node = node
         self.incarnation = incarnation
         self.settings = settings
-        registry = Registry(node: node, incarnation: incarnation, at: .zero, settings: settings.registry, clock: clock)
+        var registrySettings = settings.registry
+        registrySettings.entities = settings.entities
+        registrySettings.declared = Set(settings.declared)
+        registry = Registry(node: node, incarnation: incarnation, at: .zero, settings: registrySettings, clock: clock)
         candidates = Candidates(settings.distribution, node: node)
         hashRanges = HashRanges(node: node)
         quorum = QuorumWatch(settings.partition, minimumMembers: settings.minimumMembers)

@@ -114,6 +114,8 @@ package enum DurabilityEvent: Sendable {
     package enum Ending: Equatable, Sendable {
         /// The state is discarded.
         case stopped
+        /// The state is discarded, but the copies stay as they are, because a later start of the id uses them.
+        case succeeded
         /// The process may go on, here or elsewhere.
         case other
     }

@@ -8,6 +8,8 @@
 package struct HostedChild: Hashable, Sendable {
     package let slot: SlotReference
     package var epoch: Epoch
+    /// See ``Copy/start``.
+    var start = Stamp.zero
     package var phase = Phase.queued
     /// Hooks were notified of the activation, so they must be notified of the deactivation.
     package var isActivated = false
@@ -319,9 +321,14 @@ extension HostedChild {
         }
     }
 
-    /// The status that this node publishes for the child in the registry; `nil` for a hidden instance that has not
-    /// loaded its state yet.
-    package var copy: Copy? {
+    /// The record that this node publishes for the child in the registry.
+    package var copy: Copy {
+        var copy = status
+        copy.start = start
+        return copy
+    }
+
+    private var status: Copy {
         switch move {
         case .leaving(let move):
             if move.isCommitted {
@@ -329,7 +336,7 @@ extension HostedChild {
             }
             if move.holdsCallers { return Copy(epoch: epoch, status: .moving(to: move.target, move.epoch)) }
         case .arriving(let move):
-            guard move.stage == .prepared else { return nil }
+            guard move.stage == .prepared else { return Copy(epoch: .none, status: .passive) }
             return Copy(epoch: move.heldEpoch, status: .prepared(move.id), version: move.heldVersion)
         case nil: break
         }

@@ -34,7 +34,7 @@ extension Hosting {
             if arriving.id < epoch, arriving.source == offer.source { discard(position, &hub) }
             return .declined(child, epoch)
         }
-        if isElsewhere(child, above: epoch, &hub) { return nil }  // the source will learn this soon
+        if isOutdated(offer, &hub) { return nil }  // the source will learn this soon
         switch reserveArrival(child, epoch, &hub) {
         case .yes: break
         case .later where !waitingMoves.contains(epoch) && waitingMoves.count < Limits.waitingOffers:
@@ -104,14 +104,13 @@ extension Hosting {
         return hosted.epoch >= epoch && isCommitted(epoch, slot, &hub)
     }
 
-    /// Whether another node runs the child under a higher epoch.
-    private mutating func isElsewhere(_ child: ChildID, above epoch: Epoch, _ hub: inout HubContext) -> Bool {
-        guard let slot = hub.registry.slot(of: child) else { return false }
-        var isElsewhere = false
-        hub.registry.forEachCopy(of: slot) { known in
-            if known.node != hub.node, known.copy.status == .active, known.copy.epoch > epoch { isElsewhere = true }
+    /// Whether another node runs the child under a higher epoch, or the source's instance is of an earlier start.
+    private mutating func isOutdated(_ offer: WaitingOffer, _ hub: inout HubContext) -> Bool {
+        guard let slot = hub.registry.slot(of: offer.child) else { return false }
+        return hub.registry.copies(of: slot).contains { known in
+            (known.node != hub.node && known.copy.status == .active && known.copy.epoch > offer.epoch)
+                || (known.node == offer.source && hub.registry.isOfEarlierStart(known.copy, slot))
         }
-        return isElsewhere
     }
 
     private mutating func isCommitted(_ epoch: Epoch, _ slot: Slot, _ hub: inout HubContext) -> Bool {
@@ -212,7 +211,6 @@ extension Hosting {
         if let instance = instance(position, &hub), let move = child.arriving {
             hub.step.send(.move(.declined(instance.child, move.id)), to: move.source)
         }
-        hub.registry.touch(child.slot.slot)  // The move may be committed already.
         drop(position, &hub)
     }
 

@@ -49,7 +49,11 @@ extension Hosting {
             order.keepsState = !child.isFresh
             order.dropsState = child.isFresh
         }
-        if case .stopped = cause, let child = children[index] {
+        if let child = children[index], hub.hasSuccessor(child) {
+            order.hasSuccessor = true
+            order.mayBeReplaced = true
+            order.isTakenOver = hub.settings.sharesStore
+        } else if case .stopped = cause, let child = children[index] {
             order.mayBeReplaced = hub.mayHaveReplaced(child)
             order.isTakenOver = hub.settings.sharesStore && hub.isTakenOver(child)
             if hub.registry.desired(of: slot) == .running, let stop = hub.stops[instance.child] {
@@ -88,7 +92,8 @@ extension Hosting {
             var child = children[index], child.runs(instance.epoch)
         else { return nil }
         // The stop is unfinished, and no longer this node's to retry: the child is already stopped, or has moved.
-        guard isFinished || (hub.registry.desired(of: slot) == .running && child.leaving?.isCommitted != true) else {
+        let isDesired = hub.registry.desired(of: slot) == .running && !hub.hasSuccessor(child)
+        guard isFinished || (isDesired && child.leaving?.isCommitted != true) else {
             set(.ending, index)
             ended(instance, .stopped, &hub)
             return nil
@@ -158,6 +163,7 @@ extension Hosting {
             let child = children[index], child.runs(instance.epoch)
         else { return }
         deactivate(index, instance.child, reason, &hub)
+        if dropIfSucceeded(index, &hub) { return }
         hub.widenStop(after: child)
         // The child was registered while it fell asleep, so it is wanted awake, and may already run on its new owner.
         // Do not record the sleep.
@@ -170,8 +176,6 @@ extension Hosting {
             hub.stopDesiring(after: child, sleeps: sleeps)
         case .ending:
             if child.leaving != nil { return endedForMove(index, &hub) }
-            // A discarded move target has no status in the registry, whose removal would trigger reconciliation.
-            if child.arriving != nil { hub.registry.touch(slot) }
             guard child.isToRestart, hub.registry.desired(of: slot) == .running else { return drop(index, &hub) }
             if hub.drain == nil { return restart(index, &hub) }
             // The drain moves the child with its only state.

@@ -7,7 +7,7 @@ extension Hosting {
     /// Publishes the child's status in this node's part of the registry.
     mutating func show(_ index: UInt32, _ hub: inout HubContext) {
         guard let child = children[index] else { return }
-        if let copy = child.copy { hub.registry.set(copy, of: child.slot.slot) }
+        hub.registry.set(child.copy, of: child.slot.slot)
     }
 
     /// Reads the phase in a single access; see ``Pool/update(_:_:)``.

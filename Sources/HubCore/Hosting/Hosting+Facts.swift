@@ -44,6 +44,7 @@ extension Hosting {
         facts.mayFailOver = hub.now >= hub.failoverFrom
         facts.awaitsCount = hosted?.countedUntil.map { $0 > hub.now } ?? false
         facts.isGranted = hub.settings.authority == .asked
+        facts.isBehind = elsewhere.onMembers.contains { $0.copy.start > hub.registry.since(of: slot) }
 
         // The registry does not show unregistered children. Another member may run this one (`foreign`), or has not yet
         // said whether it does (`unsettled`).
@@ -61,7 +62,7 @@ extension Hosting {
         var isOnNonMember = false
         var walk = hub.registry.walk(slot)
         while let known = hub.registry.next(&walk) {
-            if known.node == hub.node { continue }
+            if known.node == hub.node || known.copy.status == .passive { continue }
             if hub.isMember(known) {
                 duplicates.append(DuplicateActivation(node: known.node, copy: known.copy))
             } else {

@@ -79,6 +79,13 @@ extension Hosting {
         hub.step.count(instance)
     }
 
+    /// Whether the running instance has a conflict to resolve, or cannot tell yet.
+    mutating func mayHaveDuplicate(_ slot: Slot, _ hub: inout HubContext) -> Bool {
+        guard let child = children[slot], child.phase == .active else { return false }
+        return child.isMerging || hub.doubt(about: .resuming) != nil
+            || hub.duplicate(of: slot, against: child.epoch) != nil
+    }
+
     /// Publishes the instance's turn count.
     mutating func counted(_ instance: InstanceID, _ turns: UInt64, _ hub: inout HubContext) {
         guard let (index, _) = find(instance, &hub), phase(index) == .active, children[index]?.countedUntil != nil
@@ -103,12 +110,13 @@ extension Hosting {
 
     /// Delivers or queues the state of an instance that lost a conflict.
     mutating func left(_ child: ChildID, under epoch: Epoch, _ state: HandedState, _ hub: inout HubContext) {
+        guard let slot = hub.registry.slot(of: child) else { return }
+        let start = children[slot].flatMap { $0.runs(epoch) ? $0.start : nil } ?? hub.registry.start(of: slot)
         var duplicate = DuplicateState(
-            child: child, epoch: epoch, state: state, until: hub.now.advanced(by: Limits.duplicateWaits))
+            child: child, epoch: epoch, start: min(start, epoch.stamp), state: state,
+            until: hub.now.advanced(by: Limits.duplicateWaits))
         var waiting = duplicates.removeValue(forKey: child)?.filter { $0.epoch != epoch } ?? []
-        if !pass(on: &duplicate, &hub), waiting.count < Limits.waitingDuplicates,
-            let slot = hub.registry.slot(of: child)
-        {
+        if !pass(on: &duplicate, &hub), waiting.count < Limits.waitingDuplicates {
             waiting.append(duplicate)
             hub.due.add(.child(hub.registry.reference(to: slot)), at: duplicate.until)
         }
@@ -153,7 +161,7 @@ extension Hosting {
     /// - Returns: whether this node is done with the state. If not, it tries again later.
     private mutating func pass(on duplicate: inout DuplicateState, _ hub: inout HubContext) -> Bool {
         guard duplicate.until > hub.now, let slot = hub.registry.slot(of: duplicate.child),
-            hub.registry.desired(of: slot) == .running
+            hub.registry.desired(of: slot) == .running, !hub.registry.hasEnded(duplicate.start, of: slot)
         else { return true }
         if duplicate.receiver == nil, let index = children.index(of: slot), let child = children[index],
             child.phase == .active
@@ -202,6 +210,8 @@ extension Hosting {
 struct DuplicateState: Equatable, Sendable {
     let child: ChildID
     let epoch: Epoch
+    /// The start of that instance, or a later stamp. The state is dropped once that start has ended.
+    let start: Stamp
     let state: HandedState
     /// When the state is dropped if no instance has taken it.
     let until: Instant

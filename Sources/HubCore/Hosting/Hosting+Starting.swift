@@ -37,6 +37,7 @@ extension Hosting {
         // A first instance learns only from its fence whether a state existed before. A child that sleeps when idle may
         // have a state that is older than this start.
         child.ownsState = ownsState ?? (child.cause != .start && !hub.registry.isOnDemand(slot))
+        child.start = hub.registry.start(of: slot)
         let index = children.insert(child, slots: hub.registry.slotCapacity)
         hub.registry.pin(slot)
         queue(index, &hub)
@@ -108,7 +109,9 @@ extension Hosting {
     }
 
     mutating func orderStart(of index: UInt32, _ slot: Slot, _ instance: InstanceID, _ hub: inout HubContext) {
-        guard var child = hub.registry.child(of: slot), let hosted = children[index] else { return drop(index, &hub) }
+        guard var child = hub.registry.child(of: slot), let hosted = children[index], !hub.hasSuccessor(hosted) else {
+            return drop(index, &hub)
+        }
         // The recorded nodes hold the child's replicas. They are saved with its state, so that the strategy can use
         // them at the next wake.
         if hub.candidates.places { child.nodes = hub.registry.placedOn(slot).withoutRepeat }
@@ -268,7 +271,7 @@ extension Hosting {
     ///
     /// - Returns: whether the instance was still wanted here, so that its failure counts.
     mutating func startFailed(_ index: UInt32, _ hub: inout HubContext) -> Bool {
-        guard let child = children[index] else { return false }
+        guard let child = children[index], !dropIfSucceeded(index, &hub) else { return false }
         if child.arriving != nil {
             declineAfterFailure(index, child, &hub)
             return false

@@ -27,9 +27,13 @@ struct ArgumentUpdate: Equatable, Sendable {
     let request: OperationRequest
     /// The stamp of the child's start. The new entry keeps it, because an update is no new start.
     let since: Stamp
-    /// The stamp of the new entry. It is from before the restart, so that a host which is paused meanwhile cannot
-    /// overwrite a later update.
-    let stamp: Stamp
+    /// The arguments that it replaces.
+    let arguments: [UInt8]?
+    /// The stamp of the new entry. It is from before the restart, or just above that of a change made meanwhile. So a
+    /// host that is paused cannot overwrite a later update.
+    var stamp: Stamp
+    /// The child's failures, which stay if the update fails.
+    let history: RestartHistory
     /// When the requester gives up.
     let deadline: Instant
     var stage = Stage.restarting
@@ -47,7 +51,9 @@ extension Hosting {
             let instance = instance(index, &hub)
         else { return false }
         updates[slot] = ArgumentUpdate(
-            item: item, request: request, since: hub.registry.since(of: slot), stamp: hub.registry.mint(at: hub.now),
+            item: item, request: request, since: hub.registry.since(of: slot),
+            arguments: hub.registry.child(of: slot)?.arguments, stamp: hub.registry.mint(at: hub.now),
+            history: child.history,
             deadline: hub.now.advanced(by: request.remaining))
         if endWait(of: slot, &hub) { return true }
         // A restart would lose a state that it cannot take, if no replica or store has it. So try that first.
@@ -93,27 +99,28 @@ extension Hosting {
             return updates[slot] = nil
         }
         updates[slot]?.stage = .trying
-        order.child = order.child.with(arguments: update.item.child.arguments)
+        order.child = order.child.updated(to: update.item.child)
         order.isForUpdate = true
         children.change(index) { [revision = order.child.revision] in $0.revision = revision }
         order.deadline = max(order.deadline, hub.now.duration(to: update.deadline))
     }
 
-    /// Writes the arguments of an instance that has begun to run. If the entry has changed since the update began, the
-    /// instance is outdated instead, and is replaced.
+    /// Writes the arguments of an instance that has begun to run. If the child has got another start or other arguments
+    /// since the update began, the instance is outdated instead, and is replaced.
     mutating func recordUpdate(_ slot: Slot, _ hub: inout HubContext) {
         guard let update = updates[slot], update.stage == .trying else { return }
-        guard let child = hub.registry.child(of: slot)?.with(arguments: update.item.child.arguments),
-            hub.registry.since(of: slot) == update.since,
-            hub.registry.stamp(of: slot) < update.stamp
+        guard let old = hub.registry.child(of: slot), hub.registry.since(of: slot) == update.since,
+            old.arguments == update.arguments
         else {
             updates[slot] = nil
             return hub.registry.noteNewArguments(true, slot)
         }
+        let stamp = max(update.stamp, Stamp(time: hub.registry.stamp(of: slot).time + 1, incarnation: hub.incarnation))
+        updates[slot]?.stamp = stamp
         // The entry names no operation. It would count as that operation's start, which a failure rolls back.
         let entry = DesiredChild(
-            id: child.id, stamp: update.stamp, since: update.since, operationID: RequestID(node: hub.incarnation),
-            content: .running(child, placedOn: hub.registry.placedOn(slot)))
+            id: old.id, stamp: stamp, since: update.since, operationID: RequestID(node: hub.incarnation),
+            content: .running(old.updated(to: update.item.child), placedOn: hub.registry.placedOn(slot)))
         _ = hub.registry.take(entry, from: hub.node, at: hub.now, into: &hub.step.actions)
         _ = hub.registry.replicateAgain(slot)
         hub.registry.noteNewArguments(false, slot)
@@ -125,7 +132,8 @@ extension Hosting {
     ///
     /// - Returns: whether it was.
     mutating func failUpdate(_ index: UInt32, _ slot: Slot, _ fault: StartFault, _ hub: inout HubContext) -> Bool {
-        guard updates[slot]?.stage == .trying, fault != .outdatedSpecification else { return false }
+        guard let update = updates[slot], update.stage == .trying, fault != .outdatedSpecification else { return false }
+        if update.history.hasGivenUp { children.change(index) { $0.history = update.history } }
         finishUpdate(slot, .failed(.startFailed(fault, on: hub.node)), &hub)
         restart(index, &hub)
         return true

@@ -21,7 +21,11 @@ extension HubContext {
     /// - Parameter scope: covers that instance and its predecessors.
     mutating func finishStop(of slot: Slot, _ cause: StopMachine.Cause?, _ scope: StopScope, askedAt: Stamp = .zero) {
         let reason = StopMachine.reason(for: cause, scope, sharesStore: settings.sharesStore)
-        guard reason.scope == nil else { return stopDesiring(of: slot, because: reason, askedAt: askedAt) }
+        guard reason.scope == nil else {
+            // A user's stop ends its whole start, even an instance that has since taken a higher epoch.
+            let lastStop = if case .requested? = cause { registry.start(of: slot) } else { Stamp.zero }
+            return stopDesiring(of: slot, because: reason, askedAt: askedAt, lastStop: lastStop)
+        }
         let last = max(scope.states, askedAt.time, registry.since(of: slot).time)
         stopDesiring(of: slot, because: reason, askedAt: Stamp(erasingUpTo: last))
     }

@@ -118,8 +118,9 @@ extension HubMachine {
             ? first.host : nil
     }
 
-    /// The owner of a new child depends on its kind and its requirement, so its starts pass the hash owner. That lets
-    /// them go to only one node, until the first has changed the registry.
+    /// The owner of a new child depends on its kind and its requirement. So its starts pass one node: the hash owner, or
+    /// the one that a strategy without recorded placements names. That lets them go to only one owner, until the first
+    /// has changed the registry.
     ///
     /// - Returns: the node that decides the start; `nil` if its requester must retry.
     private mutating func serialize(
@@ -127,7 +128,8 @@ extension HubMachine {
     ) -> NodeName? {
         let hasRequirement = !item.child.requires.isEmpty
         guard !hub.candidates.isPlain || hasRequirement || !passedStarts.isEmpty,
-            hub.startsAtHashOwner(item.child, found, isSpeculative: request.isSpeculative)
+            hub.needsOrder(item.child, found, isSpeculative: request.isSpeculative),
+            !hub.candidates.places || item.child.link != nil || item.placedOn.isEmpty
         else { return owner }
         let entry = found.slot.map { hub.registry.stamp(of: $0) } ?? .zero
         if let first = passedStarts.recent(of: item.child.id, at: hub.now), first.entry == entry, first.host != owner,
@@ -301,8 +303,11 @@ extension HubMachine {
         }
         if item.child.link != nil { nodes = [] }  // Its root places it.
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
+        // A wake or a repeated declaration ends no start.
+        let isByUser = !request.isDeclared && !request.isSpeculative && item.sleptUnder == .none
+        let past = isByUser ? found.slot.map(hub.registry.pastOfNewStart(over:)) : nil
         let recorded = hub.registry.setDesired(
-            content, since: since, for: item.child.id, at: found, operationID: request.operation,
+            content, since: since, for: item.child.id, at: found, operationID: request.operation, past: past ?? .init(),
             as: request.isSpeculative ? .speculative : .registered, hub.now, into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
@@ -349,7 +354,7 @@ extension HubMachine {
         let until = hub.now.advanced(by: request.remaining + Limits.decidedTime)
         refusals.note(item.child.id, of: request.operation, until: until, at: hub.now)
         if let slot = found.slot, hub.registry.desired(of: slot) == .running {
-            let isOurs = hub.registry.operationID(of: slot) == request.operation
+            let isOurs = hub.registry.isWritten(slot, by: request.operation)
             guard hub.registry.routes(of: slot).isEmpty, isOurs || existing != .refuse else {
                 return startExisting(slot, item, existing, request, place)
             }
@@ -368,13 +373,11 @@ extension HubMachine {
         }
     }
 
-    /// Records a newer revision of a declared child. Its instances use that revision on any node.
-    private mutating func revise(_ slot: Slot, _ item: StartItem, _ request: OperationRequest) {
-        let content = DesiredChild.Content.running(item.child, placedOn: hub.registry.placedOn(slot))
+    /// Records another specification for the running child, without a new start.
+    mutating func revise(_ slot: Slot, to child: Child, by operation: RequestID) {
         _ = hub.registry.setDesired(
-            content, since: hub.registry.since(of: slot), for: item.child.id, operationID: request.operation,
-            at: hub.now,
-            into: &hub.step.actions)
+            .running(child, placedOn: hub.registry.placedOn(slot)), since: hub.registry.since(of: slot), for: child.id,
+            operationID: operation, at: hub.now, into: &hub.step.actions)
     }
 
     /// Handles the start of a child that this or another operation has already made desired.
@@ -386,17 +389,19 @@ extension HubMachine {
             return acknowledgements.say(.decided(.failed(.refused(why)), stamp: .zero), place, &hub)
         }
         let isFirst = hub.registry.operationID(of: slot) == request.operation
-        if existing == .update, !isFirst, update(slot, item, request, place) { return }
-        if request.isDeclared, item.child.revision > hub.registry.revision(of: slot) { revise(slot, item, request) }
-        let isOurs = hub.registry.operationID(of: slot) == request.operation
-        // A start ends a child's restart backoff. A child that only waits for the authority counts as already started,
-        // and so does one that has given up.
-        let waitsForOwnership = hosting.children.index(of: slot).flatMap { hosting.children[$0]?.waitsForOwnership }
-        let hasWaited = waitsForOwnership == false && hub.gaveUp(slot) == nil && hosting.endWait(of: slot, &hub)
-        // The start succeeds if it is a retry, has just ended a backoff, or accepts an existing child of the same kind.
-        guard isOurs || hasWaited || (existing != .refuse && hub.registry.kind(of: slot) == item.child.kind) else {
+        let isOurs = hub.registry.isWritten(slot, by: request.operation)
+        if existing == .update, !isOurs, update(slot, item, request, place) { return }
+        if request.isDeclared, item.child.revision > hub.registry.revision(of: slot) {
+            revise(slot, to: item.child, by: request.operation)
+        }
+        // The start succeeds if it is a retry, or accepts an existing child of the same kind.
+        guard isOurs || (existing != .refuse && hub.registry.kind(of: slot) == item.child.kind) else {
             let route = hub.registry.routes(of: slot).first
             return acknowledgements.say(.decided(.failed(.alreadyStarted(route)), stamp: .zero), place, &hub)
+        }
+        // It then ends the child's backoff, but neither a wait for the authority nor one for an operator.
+        if hosting.children[slot]?.waitsForOwnership == false, hub.gaveUp(slot) == nil {
+            _ = hosting.endWait(of: slot, &hub)
         }
         hosting.joinStart(of: slot, request.priority(at: hub.now))
         // Replicate the entry again, whichever node wrote it, because the answer counts the nodes that acknowledge it.

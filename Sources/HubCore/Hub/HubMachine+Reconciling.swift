@@ -8,6 +8,7 @@ extension HubMachine {
     /// Call this whenever something about a child may have changed.
     mutating func reconcile(_ slot: Slot) {
         hub.budget -= 1
+        hosting.followStart(of: slot, &hub)  // First, because all other steps take the instance for the entry's.
         if !hosting.updates.isEmpty { answerUpdate(of: slot) }
         if endIfPassivating(slot) { return }
         stopAwaitingFormerMembers(ifRunningElsewhere: slot)
@@ -61,7 +62,9 @@ extension HubMachine {
         } else if hosting.endIfUnfit(slot, &hub) {
             return
         }
-        if hosting.isOutdated(slot, &hub) || hosting.isPenaltyLifted(slot, &hub) {
+        // A restart would yield to a duplicate without comparing their states, so that conflict is resolved first.
+        let isOutdated = hosting.isOutdated(slot, &hub) && !hosting.mayHaveDuplicate(slot, &hub)
+        if isOutdated || hosting.isPenaltyLifted(slot, &hub) {
             if !hosting.endWait(of: slot, &hub) { hosting.endToRestart(slot, &hub) }
             return
         }

@@ -138,7 +138,11 @@ extension HubMachine {
     }
 
     /// Answers an operation once the members know of the child's tombstone and its hosts have ended it.
-    private mutating func watchStop(_ slot: Slot, _ place: ItemPlace, position: LogPosition? = nil) {
+    ///
+    /// - Parameter target: the node to which the child was offered. It may not have reported its instance yet.
+    private mutating func watchStop(
+        _ slot: Slot, _ place: ItemPlace, position: LogPosition? = nil, target: NodeName? = nil
+    ) {
         defer { reconcile(slot) }
         guard hub.registry.isRegistered(slot) else {
             let erased = Stamp(erasingUpTo: hub.registry.erasedUntil(slot))
@@ -146,6 +150,9 @@ extension HubMachine {
         }
         var hosts = hub.possibleHosts(of: slot)
         if position == nil, hosts.isEmpty { hosts = [hub.node] }
+        if let target = target ?? hosting.children[slot]?.leaving?.target, !hosts.contains(target) {
+            hosts = (hosts + [target]).sorted()
+        }
         for host in hosts { hub.registry.sendChangesDirectly(host, at: hub.now) }
         let position = position ?? hub.registry.replicateAgain(slot)
         let state = ItemState.stopping(stamp: hub.registry.stamp(of: slot), position: position.number, hosts: hosts)
@@ -168,6 +175,7 @@ extension HubMachine {
         }
         let asker = StopMachine.Asker(request: request, place: place.place)
         hub.stops.ask(child, for: asker, starter: hub.registry.starter(of: slot), at: hub.now)
+        if let target = hosting.children[slot]?.leaving?.target { hub.stops.noteOffer(of: child, to: target) }
         // Code of an instance that is ending already may be waiting for this operation.
         if isNew, hosting.children[slot]?.phase == .ending { hosting.endForStop(slot, &hub) }
         // An offer that is under way lacks the stop, so its target would run the child.
@@ -243,7 +251,8 @@ extension HubMachine {
     /// Handles an instance that has ended after trying to save its stop and to hand over its unsent messages. If it
     /// succeeded, writes the tombstone and answers the requesters.
     mutating func stopEnded(_ instance: InstanceID, _ exit: ExitReason, isFinished: Bool) {
-        let isStateOnly = hub.registry.slot(of: instance.child).flatMap { hosting.children[$0]?.isStateOnly } == true
+        let hosted = hub.registry.slot(of: instance.child).flatMap { hosting.children[$0] }
+        let (isStateOnly, hasSuccessor) = (hosted?.isStateOnly == true, hosted.map(hub.hasSuccessor) == true)
         guard let (slot, scope) = hosting.stopEnded(instance, exit, isFinished: isFinished, &hub) else { return }
         var stop = hub.stops.remove(instance.child)
         // The id may have got a new process while this node was away.
@@ -257,7 +266,8 @@ extension HubMachine {
         let hosts = hub.hosts(of: slot)
         let isReregistered = !hosts.isEmpty && hosts.allSatisfy { $0.epoch.stamp.time <= scope.states }
         let isDesired = hub.registry.desired(of: slot) == .running
-        let endsStart = isDesired && (isReregistered || stop?.ends(startOf: starter, since: since) != false)
+        let endsStart =
+            isDesired && !hasSuccessor && (isReregistered || stop?.ends(startOf: starter, since: since) != false)
         if endsStart {
             hub.finishStop(of: slot, stop?.cause, scope, askedAt: stop?.askedAt ?? .zero)
         } else {
@@ -269,7 +279,8 @@ extension HubMachine {
             // A request that came after the instance began to end may mean a new process, so it is not answered either.
             let isLate = !asker.request.work.isUndo && asker.request.stamp > stop?.askedAt ?? .zero
             if isLate, wasAway || (isDesired && !endsStart) { continue }
-            if let chunk = open(asker.request) { watchStop(slot, ItemPlace(chunk: chunk, place: asker.place)) }
+            guard let chunk = open(asker.request) else { continue }
+            watchStop(slot, ItemPlace(chunk: chunk, place: asker.place), target: stop?.target)
         }
         reconcile(slot)
         hub.registry.unpin(slot)

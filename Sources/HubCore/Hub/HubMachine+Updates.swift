@@ -15,16 +15,22 @@ extension HubMachine {
 
     /// Begins an update, refuses it, or makes it wait until the child is at rest.
     ///
-    /// - Returns: `false` if the child has these arguments already.
+    /// - Returns: `false` if the child has these arguments already. It then has the given tags too.
     mutating func update(_ slot: Slot, _ item: StartItem, _ request: OperationRequest, _ place: ItemPlace) -> Bool {
         guard let child = hub.registry.child(of: slot) else { return false }
         let isAtRest = hosting.updates[slot] == nil && !hosting.isOutdated(slot, &hub)
-        if isAtRest, child.kind == item.child.kind, child.arguments == item.child.arguments { return false }
+        let updated = child.updated(to: item.child)
+        if isAtRest, child.kind == item.child.kind, updated == child { return false }
         if isAtRest, let fault = refusal(toUpdate: child, slot, to: item.child.kind) {
             acknowledgements.say(.decided(.failed(fault), stamp: .zero), place, &hub)
         } else if hub.registry.stamp(of: slot) > request.stamp {
             acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
-        } else if !rejectsIfTooOld(request, place), !(isAtRest && hosting.beginUpdate(slot, item, request, &hub)) {
+        } else if rejectsIfTooOld(request, place) {
+            return true
+        } else if isAtRest, updated.arguments == child.arguments {
+            revise(slot, to: updated, by: RequestID(node: hub.incarnation))
+            return false
+        } else if !(isAtRest && hosting.beginUpdate(slot, item, request, &hub)) {
             park(.start([item], .update), of: request, at: slot)
         }
         return true

@@ -87,7 +87,8 @@ package struct InstanceEnd: Sendable {
                 systemState: (stop.isFinished, stop.isFinished ? .goOn : .stay))
         }
         // A stop without a scope erases every state of the process.
-        let isDiscarded = refusal == .stopped && order?.isScoped != true
+        let hasSuccessor = order?.hasSuccessor == true
+        let isDiscarded = refusal == .stopped && order?.isScoped != true && !hasSuccessor
         let isStopped = hasStarted && (refusal == .stopped || isStopAsked)
         let isHandedOver = successor != nil && facts.handsOver && !savesState && !leavesState
         // A next instance will get the state, by a handover, from the hub or from the copies.
@@ -99,7 +100,8 @@ package struct InstanceEnd: Sendable {
         // A discarded state lets replies leave, unless they may acknowledge a send, which a crash could still lose.
         let isSafe = isDiscarded && !isInDoubt && !(facts.hasSystemState && facts.copies != .none)
         return Remains(
-            state: isDiscarded ? .stopped : .other, releasesReplies: isSafe || isLastStateCopied,
+            state: isDiscarded ? .stopped : hasSuccessor ? .succeeded : .other,
+            releasesReplies: isSafe || isLastStateCopied,
             systemState: isHidden || facts.isPassive ? nil : (isStopped, sends),
             sleeps: reason == .idle && isKept, hasPassivated: hasPassivated)
     }

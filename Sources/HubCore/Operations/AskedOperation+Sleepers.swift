@@ -29,7 +29,7 @@ extension AskedOperation {
                 if options.existing == .refuse || stored.kind != child.kind {
                     refused[index] = .alreadyStarted(sleeper.route)
                 } else if child.idle == nil || !isRevised {
-                    children[index] = options.existing == .update ? stored.with(arguments: child.arguments) : stored
+                    children[index] = options.existing == .update ? stored.updated(to: child) : stored
                     options.sleepers[child.id] = Epoch.none
                 }
             }

@@ -116,6 +116,8 @@ package struct StopOrder: Equatable, Sendable {
     package var dropsState = false
     /// The stop has a ``StopScope``, which alone decides what is erased.
     package var isScoped = false
+    /// The id has a later start, so the instance neither saves a state nor erases one.
+    package var hasSuccessor = false
     /// Another node may have run the child from the saved state, so the stop may be meant for that instance.
     package var mayBeReplaced = false
     /// Another instance has read the shared store's state, and has finished the stop.

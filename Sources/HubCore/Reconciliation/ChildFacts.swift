@@ -28,6 +28,8 @@ package struct ChildFacts: Equatable, Sendable {
     package var awaitsCount = false
     /// Whether an authority grants ownership. If so, the higher epoch wins a conflict.
     package var isGranted = false
+    /// A member's copy is of a later start, whose entry has not arrived here.
+    package var isBehind = false
 }
 
 package enum DesiredFact: Equatable, Sendable {

@@ -11,6 +11,8 @@
 package enum Reconciler {
     package static func order(for child: ChildFacts) -> ReconcileOrder {
         guard case .running(let policy, let isNew) = child.desiredEntry else { return withoutEntry(child.own) }
+        // That entry says whether this node's instance is a duplicate, or of a start that has ended.
+        if child.isBehind { return .nothing }
         switch child.own {
         case .nothing: return begin(child, policy, isNew)
         case .idle(let epoch): return idle(child, epoch)

@@ -7,6 +7,7 @@
 struct CopyRow: Equatable, Sendable {
     var number: UInt64 = 0
     var epoch = Stamp.zero
+    var start = Stamp.zero
     var child = UInt32.none
     var nextOfChild = UInt32.none
     var previous = UInt32.none

@@ -54,6 +54,7 @@ struct DesiredExtra: Equatable, Sendable {
     var idle: Duration?
     var requires: [String: String] = [:]
     var cost = 1
+    var past = DesiredChild.Past()
     /// At most one element.
     var history: [History] = []
 
@@ -61,10 +62,8 @@ struct DesiredExtra: Equatable, Sendable {
     enum History: Equatable, Sendable {
         /// The entry is a tombstone that ends only the instances, and erases only the states, in this scope.
         case scope(StopScope)
-        /// This node restarted the child after a stop, which had erased the saved states up to the time `erased`.
-        case restarted(erased: UInt64)
-        /// The entry changes a running child, which the operation `starter` started. `erased` is as above.
-        case changed(starter: RequestID, erased: UInt64)
+        /// This node started the child after a stop, which had erased the saved states up to this time.
+        case erased(UInt64)
     }
 }
 

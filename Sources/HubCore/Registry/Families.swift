@@ -2,11 +2,14 @@
 
 /// The registry's index from parents to their children. A *family* is the children that name one parent.
 ///
-/// A stopped child stays in its family until its instances and its own children have ended. So an empty family means
-/// that the whole tree below the parent is gone.
+/// A stopped child stays in its family until its instances and its own children have ended. If its id is started again
+/// meanwhile, its *former* link still counts. So the tree below a start is gone once no link names that start.
 struct Families: Equatable, Sendable {
     private var families: [ChildID: Family] = [:]
     private var members: [Slot: Member] = [:]
+    private var formerLinks: [Slot: [ParentLink]] = [:]
+    /// How many links, current or former, name each start of each parent.
+    private var linkCounts: [ChildID: [Stamp: Int]] = [:]
     /// The families with children that are to be visited.
     private var queue = ChunkedQueue<ChildID>()
 
@@ -40,7 +43,7 @@ struct Families: Equatable, Sendable {
     }
 
     @inline(__always)
-    var isEmpty: Bool { members.isEmpty }
+    var isEmpty: Bool { linkCounts.isEmpty }
     @inline(__always)
     var hasUnvisited: Bool { queue.count > 0 }
 
@@ -48,6 +51,13 @@ struct Families: Equatable, Sendable {
     func link(of child: Slot) -> ParentLink? { isEmpty ? nil : members[child]?.link }
 
     func children(of parent: ChildID) -> [Slot] { families[parent]?.children ?? [] }
+
+    /// Whether anything is left of the trees below the parent's starts up to `stop`, or below any of its starts.
+    func hasDescendants(_ parent: ChildID, upTo stop: Stamp? = nil) -> Bool {
+        !isEmpty && linkCounts[parent]?.keys.contains { $0 <= stop ?? $0 } == true
+    }
+
+    func hasFormerLinks(_ child: Slot) -> Bool { !formerLinks.isEmpty && formerLinks[child] != nil }
 
     func lastStop(of parent: ChildID) -> Stop? { families[parent]?.lastStop }
 
@@ -57,20 +67,31 @@ struct Families: Equatable, Sendable {
     mutating func add(_ child: Slot, _ link: ParentLink) {
         members[child] = Member(link: link, position: families[link.parent]?.children.count ?? 0)
         families[link.parent, default: Family()].children.append(child)
+        linkCounts[link.parent, default: [:]][link.start, default: 0] += 1
     }
 
-    /// - Returns: the child's parent, if this was its last child.
-    mutating func remove(_ child: Slot) -> ChildID? {
+    /// Takes the child out of its family. Its link becomes a former one.
+    mutating func remove(_ child: Slot) {
         guard let member = members.removeValue(forKey: child), case let parent = member.link.parent,
             let last = families[parent]?.children.popLast()
-        else { return nil }
+        else { return }
         if last != child {
             families[parent]?.children[member.position] = last
             members[last]?.position = member.position
         }
-        guard families[parent]?.children.isEmpty == true else { return nil }
-        families[parent] = nil
-        return parent
+        if families[parent]?.children.isEmpty == true { families[parent] = nil }
+        formerLinks[child, default: []].append(member.link)
+    }
+
+    /// - Returns: the parents that have a start without links now.
+    mutating func dropFormerLinks(of child: Slot) -> [ChildID] {
+        (formerLinks.removeValue(forKey: child) ?? []).compactMap { link in
+            linkCounts[link.parent]?[link.start]? -= 1
+            guard linkCounts[link.parent]?[link.start] == 0 else { return nil }
+            linkCounts[link.parent]?[link.start] = nil
+            if linkCounts[link.parent]?.isEmpty == true { linkCounts[link.parent] = nil }
+            return link.parent
+        }
     }
 
     // MARK: Visiting
@@ -124,11 +145,10 @@ extension Registry {
         return ancestors
     }
 
-    /// Enters a child into its parent's family, or with `nil` takes it out.
+    /// Enters a running child into its parent's family, or with `nil` takes it out.
     mutating func setLink(_ link: ParentLink?, of slot: Slot) {
         guard link != families.link(of: slot) else { return }
-        // The stop of a parent waits for its last child.
-        if let parent = families.remove(slot).flatMap({ peek($0) }) { touch(parent) }
+        families.remove(slot)
         if let link { families.add(slot, link) }
     }
 
@@ -141,14 +161,15 @@ extension Registry {
         entry.content = .running(child, placedOn: placedOn)
     }
 
-    /// Takes a stopped child out of its family, once nothing is left of it or its descendants.
+    /// Drops the links of the child's stopped starts, once nothing is left of them or their descendants.
     mutating func unlinkIfEnded(_ slot: Slot) {
-        guard desired(of: slot) != .running, desiredEntries[slot.index].firstCopy == .none,
-            desired(of: slot) == nil || !hasChildren(slot)
-        else {
-            return
-        }
-        setLink(nil, of: slot)
+        let isGone =
+            desired(of: slot) != .running && desiredEntries[slot.index].firstCopy == .none
+            && (desired(of: slot) == nil || !families.hasDescendants(id(of: slot)))
+        if isGone { families.remove(slot) }
+        guard families.hasFormerLinks(slot), isGone || !hasRemains(slot) else { return }
+        // The stop of a parent waits for its last child.
+        for parent in families.dropFormerLinks(of: slot).compactMap(peek) { touch(parent) }
     }
 
     /// The row's tombstone, unless it has none or only sleeps.

@@ -65,6 +65,7 @@ extension Registry {
         }
         copies[index].number = number
         copies[index].epoch = copy.epoch.stamp
+        copies[index].start = copy.start
         copies[index].goesOn = copy.goesOn
         copies[index].isLoose = isLoose
         setStatus(copy.status, version: copy.version, of: index)

@@ -27,13 +27,14 @@ extension Registry {
     /// Writes a desired entry for a child that was just looked up.
     package mutating func setDesired(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, at found: Found, operationID: RequestID,
-        scope: StopScope? = nil, as exposure: Exposure = .registered, _ now: Instant,
-        into actions: inout [RegistryAction]
+        scope: StopScope? = nil, past: DesiredChild.Past = .init(), as exposure: Exposure = .registered,
+        _ now: Instant, into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
         guard let slot = insert(id, found) else { return nil }
         var desiredEntry = DesiredChild(
             id: id, stamp: clock.mint(at: now), since: since, operationID: operationID, content: content)
         desiredEntry.scope = scope
+        desiredEntry.past = past
         if !families.isEmpty { keepLink(of: slot, in: &desiredEntry) }
         guard write(desiredEntry, to: slot, position: log.last + 1, as: exposure, at: now) else {
             free(slot)
@@ -45,13 +46,13 @@ extension Registry {
 
     /// Writes a tombstone, as ``setDesired(_:since:for:operationID:scope:at:into:)`` does.
     mutating func setStopped(
-        _ id: ChildID, because reason: StopReason, since: Stamp?, isUnregistered: Bool = false, at now: Instant,
-        into actions: inout [RegistryAction]
+        _ id: ChildID, because reason: StopReason, since: Stamp?, lastStop: Stamp = .zero,
+        isUnregistered: Bool = false, at now: Instant, into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
         let operationID = reason.operationID(writtenBy: clock.incarnation)
         return setDesired(
             .stopped, since: since, for: id, at: find(id), operationID: operationID, scope: reason.scope,
-            as: isUnregistered ? .unregistered : .registered, now, into: &actions)
+            past: .init(lastStop: lastStop), as: isUnregistered ? .unregistered : .registered, now, into: &actions)
     }
 
     /// Replicates the entry again with the same stamp. The returned position tracks the acknowledgements.
@@ -103,7 +104,8 @@ extension Registry {
     private mutating func overrideIfForOtherInstance(
         _ slot: Slot, despite tombstone: DesiredChild, at now: Instant, into actions: inout [RegistryAction]
     ) -> Bool {
-        guard !tombstone.isRunning, let copy = ownCopy(of: slot), let own = desiredEntry(of: slot), own.isRunning
+        guard !tombstone.isRunning, let copy = ownCopy(of: slot), let own = desiredEntry(of: slot), own.isRunning,
+            own.since > tombstone.past.lastStop, !hasEnded(copy.start, of: slot)
         else { return false }
         var concernsOtherInstance = false
         if tombstone.stopReason == .sleep {
@@ -115,10 +117,14 @@ extension Registry {
             concernsOtherInstance =
                 scope.spares(epoch, isOfOtherStart: isOfOtherStart) && !isFromSource(scope, of: slot)
         }
-        return concernsOtherInstance
-            && setDesired(
-                own.content, since: tombstone.since, for: own.id, operationID: own.operationID, at: now, into: &actions)
-                != nil
+        guard concernsOtherInstance else { return false }
+        // The entry needs the tombstone's `since` to win over it, but is no new start.
+        var past = own.past
+        if own.since != tombstone.since { past.originalSince = originalSince(of: slot) }
+        past.lastStop = max(past.lastStop, tombstone.past.lastStop)
+        return setDesired(
+            own.content, since: tombstone.since, for: own.id, at: find(own.id), operationID: own.operationID,
+            past: past, now, into: &actions) != nil
     }
 
     /// Whether this node only waits to make an instance, for a start that the stop has erased from the shared store.
@@ -147,7 +153,7 @@ extension Registry {
         var walk = walk(slot)
         while let known = next(&walk) {
             guard known.node != node, let epoch = known.copy.livingEpoch else { continue }
-            if scope.spares(epoch) { return true }
+            if scope.spares(epoch), !hasEnded(known.copy.start, of: slot) { return true }
         }
         return false
     }
@@ -276,6 +282,7 @@ extension Registry {
         }
         let shutdown = shutdown(of: slot)
         let history = history(after: slot, for: desiredEntry, isOwn: position != 0)
+        let past = past(after: slot, for: desiredEntry)
         let hasNewArguments = bringsNewArguments(desiredEntry, to: slot)
         if exposure == .registered, !isRegistered(slot) { registerCopy(of: slot) }
         erase(slot)
@@ -291,7 +298,7 @@ extension Registry {
             desiredEntries[slot.index].state = .stopped
             desiredEntries[slot.index].isVacated = false
             // Keep the shutdown timeout for the instance that must now stop.
-            let extra = DesiredExtra(since: since, shutdown: shutdown, history: history)
+            let extra = DesiredExtra(since: since, shutdown: shutdown, past: past, history: history)
             if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
             counts.stopped += 1
             if hasLocalTombstone(slot) {
@@ -302,7 +309,7 @@ extension Registry {
             tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, position: position))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):
-            fill(slot, child, placedOn, since: since, history: history)
+            fill(slot, child, placedOn, since: since, past: past, history: history)
             counts.running += 1
         }
         toggleInDigests(slot, bucketCount: 1)
@@ -314,7 +321,8 @@ extension Registry {
     private func bringsNewArguments(_ new: DesiredChild, to slot: Slot) -> Bool {
         guard desired(of: slot) == .running, case .running(let child, _) = new.content else { return false }
         return hasNewArguments(slot)
-            || (since(of: slot) == new.since && desiredEntries[slot.index].arguments != SmallBytes(child.arguments))
+            || (desiredEntries[slot.index].arguments != SmallBytes(child.arguments)
+                && (since(of: slot) == new.since || isReplaced(slot, by: child)))
     }
 
     @inline(__always)
@@ -323,19 +331,18 @@ extension Registry {
     @inline(__always)
     mutating func noteNewArguments(_ areNew: Bool, _ slot: Slot) { desiredEntries[slot.index].hasNewArguments = areNew }
 
-    /// Returns what a new entry must remember: a tombstone's scope, or who started the child and up to which time an
-    /// earlier stop erased its saved states.
+    /// Returns what a new entry must remember: a tombstone's scope, or up to which time an earlier stop erased the
+    /// child's saved states.
     private func history(after slot: Slot, for new: DesiredChild, isOwn: Bool) -> [DesiredExtra.History] {
         guard new.isRunning else { return new.scope.map { [.scope($0)] } ?? [] }
         let erased = erasedUntil(slot)
-        if desired(of: slot) == .running, since(of: slot) == new.since {
-            return [.changed(starter: starter(of: slot), erased: erased)]
-        }
-        return isOwn && erased > 0 ? [.restarted(erased: erased)] : []
+        let isChange = desired(of: slot) == .running && since(of: slot) == new.since
+        return (isOwn || isChange) && erased > 0 ? [.erased(erased)] : []
     }
 
     private mutating func fill(
-        _ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp, history: [DesiredExtra.History]
+        _ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp, past: DesiredChild.Past,
+        history: [DesiredExtra.History]
     ) {
         desiredEntries[slot.index].state = .running
         desiredEntries[slot.index].arguments = SmallBytes(child.arguments)
@@ -343,14 +350,14 @@ extension Registry {
         let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
             placedOn: placedOn, revision: child.revision, idle: child.idle, requires: child.requires, cost: child.cost,
-            history: history)
+            past: past, history: history)
         if !placedOn.isEmpty { counts.placed += 1 }
         if settings.countsCosts {
             let place = child.parent.map(NodeCosts.Place.parent) ?? placedOn.first.map(NodeCosts.Place.node)
             costs.set(child.id, cost: child.cost, at: place)
         }
-        setLink(child.link, of: slot)
         if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
+        setLink(child.link, of: slot)
     }
 
     /// Clears the desired entry of a row and keeps its copies.

@@ -81,16 +81,11 @@ extension Registry {
     /// The limits on which instances a tombstone ends and which saved states it erases, if it has any.
     func scope(of slot: Slot) -> StopScope? { if case .scope(let scope) = history(of: slot) { scope } else { nil } }
 
-    /// The operation that started a running child, as far as this node can tell.
-    func starter(of slot: Slot) -> RequestID {
-        if case .changed(let starter, _) = history(of: slot) { starter } else { operationID(of: slot) }
-    }
-
     /// The time up to which the child's last stop erased states, as far as this node can tell; otherwise 0.
     func erasedUntil(_ slot: Slot) -> UInt64 {
         switch history(of: slot) {
         case .scope(let scope): scope.states
-        case .restarted(let erased), .changed(_, let erased): erased
+        case .erased(let time): time
         case nil: desired(of: slot) == .stopped && !isAsleep(slot) ? erasure(of: slot).time : 0
         }
     }
@@ -207,12 +202,15 @@ extension Registry {
                 id: id(of: slot), stamp: row.stamp, since: since(of: slot), operationID: row.operationID,
                 content: .stopped)
             tombstone.scope = scope(of: slot)
+            tombstone.past = past(of: slot)
             return tombstone
         case .running:
             guard let child = child(of: slot) else { return nil }
-            return DesiredChild(
+            var entry = DesiredChild(
                 id: child.id, stamp: row.stamp, since: since(of: slot), operationID: row.operationID,
                 content: .running(child, placedOn: placedOn(slot)))
+            entry.past = past(of: slot)
+            return entry
         }
     }
 
@@ -326,7 +324,8 @@ extension Registry {
 
     func held(_ copyRow: UInt32) -> KnownCopy {
         let hubBoot = slices[Int(copies[copyRow].slice)].hubBoot
-        return KnownCopy(node: hubBoot.node, incarnation: hubBoot.incarnation, copy: copy(copyRow))
+        let copy = asSeen(copy(copyRow), of: Slot(copies[copyRow].child))
+        return KnownCopy(node: hubBoot.node, incarnation: hubBoot.incarnation, copy: copy)
     }
 
     @inline(__always)
@@ -334,7 +333,8 @@ extension Registry {
         let row = copies[copyRow]
         let target = row.target == .none ? CopyTarget() : targets[row.target]
         return Copy(
-            epoch: Epoch(row.epoch), status: status(row, target), version: target.version, goesOn: row.goesOn)
+            epoch: Epoch(row.epoch), status: status(row, target), version: target.version, goesOn: row.goesOn,
+            start: row.start)
     }
 
     @inline(__always)

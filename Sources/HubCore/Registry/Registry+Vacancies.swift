@@ -29,9 +29,7 @@ extension Registry {
         let last = held(index)
         erase(copyAt: index)
         touch(slot)
-        guard desiredEntries[slot.index].state == .running, desiredEntries[slot.index].firstCopy == .none else {
-            return
-        }
+        guard desiredEntries[slot.index].state == .running, last.copy.status != .passive, isVacant(slot) else { return }
         var target: NodeName?
         if case .moved(let node, _) = last.copy.status { target = node }
         let given = peers.first { $0.isMember && $0.name == target }
@@ -39,6 +37,13 @@ extension Registry {
             return
         }
         addVacancy(slot, host: host.incarnation, isGiven: given != nil, at: now)
+    }
+
+    /// Whether no node has a copy of the child, other than the target of a move that has no state yet.
+    private func isVacant(_ slot: Slot) -> Bool {
+        var row = desiredEntries[slot.index].firstCopy
+        while row != .none, copies[row].status == .passive { row = copies[row].nextOfChild }
+        return row == .none
     }
 
     private mutating func addVacancy(_ slot: Slot, host: Incarnation, isGiven: Bool, at now: Instant) {
@@ -99,8 +104,7 @@ extension Registry {
         while let first = vacancies.first, first.since.advanced(by: Limits.vacancyTime) <= now {
             forgetVacancy()
             // Keep waiting for the target of a move. It may run the child although this node has not heard from it.
-            guard first.isGiven, let slot = slot(of: first.child), desired(of: slot) == .running,
-                desiredEntries[slot.index].firstCopy == .none
+            guard first.isGiven, let slot = slot(of: first.child), desired(of: slot) == .running, isVacant(slot)
             else { continue }
             addVacancy(slot, host: first.host, isGiven: true, at: now)
         }

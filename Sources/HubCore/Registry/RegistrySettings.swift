@@ -28,6 +28,9 @@ package struct RegistrySettings: Equatable, Sendable {
     package var hasHashRange = false
     /// The kinds whose states a shared store keeps.
     package var storedKinds: Set<ProcessKind> = []
+    /// See ``HubSettings/entities`` and ``HubSettings/declared``.
+    var entities: Set<ProcessKind> = []
+    var declared: Set<ChildID> = []
     /// The kinds whose children wait for a lost host, and for how long.
     package var lostNodeGrace: [ProcessKind: Duration] = [:]
     /// Whether the registry keeps ``NodeCosts``.

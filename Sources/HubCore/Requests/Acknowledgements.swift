@@ -44,7 +44,9 @@ extension Acknowledgements {
             switch hub.decided.state(of: place) {
             case .starting(let stamp, let position, _, _): settleStart(slot, stamp, position, place, hosted, &hub)
             case .stopping(let stamp, let position, let hosts):
-                settleStop(slot, stamp, position, hosts, place, hosted, &hub)
+                guard hasStopped(slot, stamp, position, hosts, hosted, &hub) else { continue }
+                hub.decided.unwatch(slot, place)
+                awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, LogPosition(position), slot, place, &hub)
             case .moving(let stamp, let position, let host): settleMove(slot, stamp, position, to: host, place, &hub)
             case .holding, .answered, nil: hub.decided.unwatch(slot, place)
             }
@@ -61,6 +63,13 @@ extension Acknowledgements {
             hub.decided.unwatch(slot, place)
             if !hub.registry.isRegistered(slot) { return say(.outdated(hub.registry.stamp(of: slot)), place, &hub) }
             return say(.decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
+        }
+        // Another operation has started the id since. The requester asks again, and is told what that means for it.
+        if position != 0, hub.registry.start(of: slot) > stamp, let operation = hub.decided.key(of: place.chunk),
+            !hub.registry.isWritten(slot, by: operation.operation), hub.registry.originalSince(of: slot) > stamp
+        {
+            hub.decided.unwatch(slot, place)
+            return say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
         }
         let running = hub.activation(of: slot)
         if let running, isToRestart(slot, after: running, hosted, &hub) { return }
@@ -96,36 +105,33 @@ extension Acknowledgements {
         awaitHolders(.changed(holders: 1), stamp, LogPosition(position), slot, place, &hub)
     }
 
-    /// Completes a stop once no member reports an instance, every possible host has the tombstone or has left, and
-    /// the child's descendants have ended.
-    private mutating func settleStop(
-        _ slot: Slot, _ stamp: Stamp, _ position: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
-        _ hosted: borrowing HostedChildren, _ hub: inout HubContext
-    ) {
-        if hub.registry.desired(of: slot) == .running {
-            // The child was started again, so the stop counts as complete. The exception is an instance that was
-            // already starting: it may have found the stop in the store, and keeps the child registered only to finish
-            // that stop.
-            let mayFinishStop = hub.registry.copies(of: slot).contains {
-                $0.node != hub.node && $0.copy.status == .starting && $0.copy.epoch.stamp < stamp && hub.isMember($0)
-            }
-            if mayFinishStop { return waitForHosts(slot) }
-        } else {
-            var isStillHosted = false
-            var walk = hub.registry.walk(slot)
-            let isLetGo = hosted.index(of: slot).flatMap { hosted[$0]?.isLetGo } ?? false
-            while let known = hub.registry.next(&walk) {
-                if hub.isMember(known), !(isLetGo && known.node == hub.node) { isStillHosted = true }
-            }
-            let hasUninformedHost = hosts.contains { host in
-                host != hub.node && hub.view?.contains(host) == true && !hub.registry.holds(host, LogPosition(position))
-            }
-            if isStillHosted || hasUninformedHost { return waitForHosts(slot) }
-            // The end of the last child brings the parent here again. A member that runs 1.6 would never stop its own.
-            if hub.registry.hasChildren(slot), !hub.hasMemberWithoutParents { return }
+    /// Whether a stop is complete: every possible host has the tombstone or has left, and no instance is left of the
+    /// stopped start or of its descendants.
+    private mutating func hasStopped(
+        _ slot: Slot, _ stamp: Stamp, _ position: UInt64, _ hosts: [NodeName], _ hosted: borrowing HostedChildren,
+        _ hub: inout HubContext
+    ) -> Bool {
+        let letGo = hosted.index(of: slot).flatMap { hosted[$0]?.isLetGo } == true ? hub.node : nil
+        let isStartedAgain = hub.registry.desired(of: slot) == .running
+        // An instance that was already starting may have found the stop in the store, and keeps the child registered
+        // only to finish that stop.
+        let isStillHosted = hub.registry.copies(of: slot).contains { known in
+            guard hub.isMember(known), known.node != letGo else { return false }
+            return !isStartedAgain
+                || (known.node != hub.node && known.copy.status == .starting && known.copy.epoch.stamp < stamp)
         }
-        hub.decided.unwatch(slot, place)
-        awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, LogPosition(position), slot, place, &hub)
+        let hasUninformedHost = hosts.contains { host in
+            host != hub.node && hub.view?.contains(host) == true && !hub.registry.holds(host, LogPosition(position))
+        }
+        if isStillHosted || hasUninformedHost {
+            waitForHosts(slot)
+            return false
+        }
+        // The end of the last child brings the parent here again. A member that runs 1.6 would never stop its own.
+        if hub.hasMemberWithoutParents { return true }
+        return isStartedAgain
+            ? !hub.registry.hasRemains(slot, upTo: stamp, besides: letGo)
+            : !hub.registry.families.hasDescendants(hub.registry.id(of: slot))
     }
 
     /// Queues the child for a recheck, because a member's acknowledgement does not cause one by itself.

@@ -94,10 +94,24 @@ extension Requests {
                 continue
             }
             didAny = true
-            if let answer = operation.seen(chunk: item.chunk, place: item.place) { settled.append(answer) }
+            let fault = faultIfGivenUp(outcome, stamp, of: child, for: operation, &hub)
+            if let answer = operation.seen(chunk: item.chunk, place: item.place, or: fault) { settled.append(answer) }
             if operation.releaseChildren(of: child, at: hub.now) { runnable.append(number) }
         }
         return (settled, didAny)
+    }
+
+    /// Fails a user's start that has only found a child which has given up, because its calls would fail.
+    private func faultIfGivenUp(
+        _ outcome: ChildOutcome, _ stamp: Stamp, of child: ChildID, for operation: borrowing AskedOperation,
+        _ hub: inout HubContext
+    ) -> ChildFault? {
+        guard case .started(let route, _) = outcome, case .start(_, let options) = operation.work,
+            options.existing == .keep || stamp < operation.firstStamp, !options.isDeclared, !options.isWake,
+            let slot = hub.registry.slot(of: child), hub.gaveUp(slot) == route,
+            !hub.registry.isWritten(slot, by: operation.key)
+        else { return nil }
+        return .startFailed(.gaveUp, on: route.node)
     }
 
     /// Whether a started child may be asleep again. Sleeps are not replicated, so its entry may then never arrive here.
@@ -122,7 +136,7 @@ extension Requests {
         let isOvertaken = stamp.isLate(for: askedAt) && hub.registry.since(of: slot) > askedAt
         guard isOvertaken || hub.registry.holds(slot, at: stamp) else { return false }
         guard case .started(let route, _) = outcome else { return true }
-        if hub.registry.desired(of: slot) == .stopped
+        if hub.registry.desired(of: slot) == .stopped || hub.registry.hasEnded(stamp, of: slot)
             || hub.hosts(of: slot).contains(where: { $0.epoch >= route.epoch })
         {
             return true
@@ -202,7 +216,7 @@ extension Requests {
         guard let slot = hub.registry.slot(of: child.id), hub.registry.desired(of: slot) == .running else {
             return wasAsleep ? .spared(at: nil, isKept: true) : nil
         }
-        guard wasAsleep || hub.registry.operationID(of: slot) != operation.key else {
+        guard wasAsleep || !hub.registry.isWritten(slot, by: operation.key) else {
             let isOpen = hub.savesStop(of: child.id, slot)
             return isOpen ? .failed(.deadlinePassed(accepted: true)) : nil
         }
@@ -218,7 +232,7 @@ extension Requests {
     /// Whether the local registry shows that the owner recorded the operation.
     private mutating func isAccepted(_ id: ChildID, by key: RequestID, _ hub: inout HubContext) -> Bool {
         guard let slot = hub.registry.slot(of: id) else { return false }
-        return hub.registry.operationID(of: slot) == key
+        return hub.registry.isWritten(slot, by: key)
     }
 
     /// Handles an operation's deadline or retry timer.

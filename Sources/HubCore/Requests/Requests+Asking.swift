@@ -233,7 +233,11 @@ extension Requests {
             return hub.candidates.owner(ofHash: found.hash)
         }
         let kind = children[index].kind
-        if !nodes.isEmpty, !hub.isRunning(found) { return hub.ownerOfPlaced(id, found, kind, on: nodes, isRecorded) }
+        if !nodes.isEmpty, !hub.isRunning(found) {
+            // The named node puts the starts of all kinds in order, even of those that it lacks.
+            let needsOrder = hub.needsOrder(children[index], found, isSpeculative: work.isSpeculative)
+            return hub.ownerOfPlaced(id, found, needsOrder ? nil : kind, on: nodes, isRecorded)
+        }
         return hub.ownerOrRefuser(of: id, found, kind: kind)
     }
 

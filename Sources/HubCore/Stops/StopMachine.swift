@@ -66,6 +66,8 @@ struct StopMachine: Equatable, Sendable {
         /// When to give up unless a caller repeats its request. This node may have been cut off since the last request,
         /// and must not stop a process that has run meanwhile. `nil` if no caller would repeat the request.
         var wantedUntil: Instant?
+        /// The node to which the child was offered when the stop came.
+        var target: NodeName?
         /// The earliest time for the next state-only instance.
         fileprivate var nextTry = Instant(nanoseconds: .min)
 
@@ -152,6 +154,8 @@ struct StopMachine: Equatable, Sendable {
         stop.wantedUntil = isRollback ? nil : stop.wantedUntil.map { max($0, until) }
         stops[child] = stop
     }
+
+    mutating func noteOffer(of child: ChildID, to target: NodeName) { stops[child]?.target = target }
 
     func isAsked(_ child: ChildID, by operation: RequestID) -> Bool {
         self[child]?.askers.contains { $0.request.operation == operation } ?? false

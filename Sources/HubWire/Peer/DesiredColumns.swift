@@ -28,10 +28,25 @@ extension ByteWriter {
             if desiredEntries.contains(where: \.isRevised) { writer.revisions(of: desiredEntries.compactMap(\.child)) }
             writer.idleTimes(of: desiredEntries.compactMap(\.child))
             writer.scopes(of: desiredEntries)
+            try writer.pasts(of: desiredEntries)
         }
     }
 
-    /// Writes the tombstones' scopes as the last extension field, unless none has one. A scope limits which instances a
+    /// Writes the entries' pasts as the last extension field, unless none has one. Each is a byte with a bit for each of
+    /// its three parts, and the parts that it has.
+    private mutating func pasts(of desiredEntries: [DesiredChild]) throws(WireFault) {
+        guard desiredEntries.contains(where: { $0.past != DesiredChild.Past() }) else { return }
+        try extensionField(ByteReader.pastsField) { field in
+            for past in desiredEntries.lazy.map(\.past) {
+                let starter = past.starter.map { Stamp(time: $0.sequence, incarnation: $0.caller) }
+                let parts = [past.lastStop == .zero ? nil : past.lastStop, past.originalSince, starter]
+                field.u8(parts.reversed().reduce(0) { $0 << 1 | ($1 == nil ? 0 : 1) })
+                for case let stamp? in parts { field.stamp(stamp) }
+            }
+        }
+    }
+
+    /// Writes the tombstones' scopes as an extension field, unless none has one. A scope limits which instances a
     /// stop ends, and which saved states it erases.
     private mutating func scopes(of desiredEntries: [DesiredChild]) {
         guard desiredEntries.contains(where: { $0.scope != nil }) else { return }
@@ -92,6 +107,7 @@ extension ByteWriter {
 
 extension ByteReader {
     fileprivate static let scopesField: UInt64 = 23
+    fileprivate static let pastsField: UInt64 = 25
 
     mutating func desiredEntries() throws(WireFault) -> [DesiredChild] {
         var fields = try fields()
@@ -107,6 +123,7 @@ extension ByteReader {
         var revisions = try RevisionColumn(from: &fields)
         var idleTimes = try IdleColumn(from: &fields)
         var scopes = try fields.extensionField(Self.scopesField)
+        var pasts = try fields.extensionField(Self.pastsField)
         try fields.skipExtensionFields()
         var desiredEntries: [DesiredChild] = []
         desiredEntries.reserveCapacity(min(count, traits.remaining))
@@ -129,6 +146,7 @@ extension ByteReader {
                 desiredEntry.scope = try scopes?.scope()
             }
             if trait.contains(.hasSince) { desiredEntry.since = try starts.nextStart(of: stamp) }
+            if let past = try pasts?.past() { desiredEntry.past = past }
             desiredEntries.append(desiredEntry)
         }
         try ids.reader.skipExtensionFields()
@@ -139,6 +157,16 @@ extension ByteReader {
         try placements.skipExtensionFields()
         try starts.reader.skipExtensionFields()
         return desiredEntries
+    }
+
+    private mutating func past() throws(WireFault) -> DesiredChild.Past {
+        let parts = try u8()
+        let lastStop = parts & 1 == 0 ? .zero : try stamp()
+        let originalSince = parts & 2 == 0 ? nil : try stamp()
+        let starter = parts & 4 == 0 ? nil : try stamp()
+        return DesiredChild.Past(
+            lastStop: lastStop, originalSince: originalSince,
+            starter: starter.map { RequestID(caller: $0.incarnation, sequence: $0.time) })
     }
 
     private mutating func scope() throws(WireFault) -> StopScope? {

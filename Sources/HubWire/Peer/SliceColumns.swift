@@ -57,6 +57,9 @@ extension ByteWriter {
                 case .starting?, .active?, .idle?, .passive?, nil: break
                 }
             }
+            guard rows.contains(where: { $0.copy?.start ?? .zero != .zero }) else { return }
+            writer.varint(SliceRow.startsField)
+            try writer.stamps(of: rows) { $0.copy?.start }
         }
     }
 
@@ -99,6 +102,7 @@ extension ByteReader {
         var epochs = StampColumn(try fields.fields())
         var versions = try fields.fields()
         var targets = try fields.fields()
+        var starts = try fields.extensionField(SliceRow.startsField).map(StampColumn.init)
         try fields.skipExtensionFields()
         var rows: [SliceRow] = []
         rows.reserveCapacity(min(count, codes.remaining))
@@ -110,7 +114,7 @@ extension ByteReader {
                 let version = try versions.varint()
                 row.copy = Copy(
                     epoch: epoch, status: try targets.status(code), version: version >> 1,
-                    goesOn: version & 1 == 1)
+                    goesOn: version & 1 == 1, start: try starts?.next() ?? .zero)
             }
             rows.append(row)
         }
@@ -181,6 +185,8 @@ extension DesiredKey {
 
 extension SliceRow {
     fileprivate static let gone: UInt8 = 255
+    /// The extension field with the column of the copies' starts.
+    fileprivate static let startsField: UInt64 = 25
 }
 
 extension Copy.Status {

@@ -21,11 +21,7 @@ struct StopDuringMoveTests {
 
         let stop = cluster.stop(children.map(\.id), on: "a")
         try #require(cluster.run(.seconds(5)) { cluster.finished[stop] != nil })
-        #expect(cluster["a"].instances.isEmpty && cluster["b"].activated.isEmpty)
-        withKnownIssue("a target reports its instance only once that has the state") {
-            #expect(cluster["b"].instances.isEmpty)
-        }
-        #expect(cluster.run(.seconds(5)) { cluster["b"].instances.isEmpty })
+        #expect(cluster["a"].instances.isEmpty && cluster["b"].instances.isEmpty)
         #expect(cluster["b"].activated.isEmpty)
     }
 }

@@ -221,6 +221,40 @@ import Testing
         #expect(try ByteReaderTests.read(writer.bytes) { try $0.desiredEntries() } == entries)
     }
 
+    @Test("an entry's past is a last field, which is all that an earlier release skips", arguments: 1...7)
+    func past(parts: Int) throws {
+        let stamp = HubMessageSamples.stamp(1)
+        let operation = RequestID(caller: stamp.incarnation, sequence: 5)
+        let plain = DesiredChild(
+            id: "c", stamp: stamp, operationID: operation, content: .running(Child(id: "c", kind: "k"), placedOn: []))
+        var entry = plain
+        entry.past = DesiredChild.Past(
+            lastStop: parts & 1 == 0 ? .zero : HubMessageSamples.stamp(2),
+            originalSince: parts & 2 == 0 ? nil : HubMessageSamples.stamp(3), starter: parts & 4 == 0 ? nil : operation)
+        let added = try StoredForm.bytes(of: entry).dropFirst(StoredForm.bytes(of: plain).count)
+        #expect(added.starts(with: [25, UInt8(added.count - 2), UInt8(parts)]))
+
+        var writer = ByteWriter()
+        try writer.desiredEntries([plain, entry, plain])
+        #expect(try ByteReaderTests.read(writer.bytes) { try $0.desiredEntries() } == [plain, entry, plain])
+    }
+
+    @Test("the starts of copies are a last field, which is all that an earlier release skips")
+    func starts() throws {
+        func rows(_ start: Stamp) -> [SliceRow] {
+            let epoch = Epoch(HubMessageSamples.stamp(1))
+            let copies = [Copy(epoch: .none, status: .passive), nil, Copy(epoch: epoch, status: .active, start: start)]
+            return copies.map { SliceRow(child: "c", number: 1, copy: $0) }
+        }
+        var (plain, writer) = (ByteWriter(), ByteWriter())
+        try plain.rows(rows(.zero))
+        try writer.rows(rows(HubMessageSamples.stamp(2)))
+        let added = writer.bytes.dropFirst(plain.bytes.count)
+        #expect(added.starts(with: [25, UInt8(added.count - 2)]))
+        #expect(try ByteReaderTests.read(writer.bytes) { try $0.rows() } == rows(HubMessageSamples.stamp(2)))
+        #expect(try ByteReaderTests.read(plain.bytes) { try $0.rows() } == rows(.zero))
+    }
+
     @Test("an offer says whether the start owns its state, or nothing", arguments: [nil, false, true], [false, true])
     func ownsState(owns: Bool?, makesFirst: Bool) throws {
         let epoch = Epoch(HubMessageSamples.stamp(1))
