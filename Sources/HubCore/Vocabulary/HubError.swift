@@ -176,7 +176,7 @@ extension HubError {
         public static let startFailed = Code(.startFailed)
         /// An internal invariant was violated. Please report this as a bug.
         public static let internalFault = Code(.internalFault)
-        /// A start or stop request contains no children.
+        /// No longer thrown: a start or a stop of no children has an empty result.
         public static let noChildren = Code(.noChildren)
         /// No member of the hub can run the child.
         public static let noOwner = Code(.noOwner)

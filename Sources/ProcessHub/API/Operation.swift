@@ -16,8 +16,8 @@ public struct StartOperation: Sendable {
     /// number of times. Cancelling that task cancels neither the wait nor the operation. This node's registry already
     /// reflects the result.
     ///
-    /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/noChildren``,
-    ///   ``HubError/Code/nodeNotRunning`` if the node was not running by the deadline, ``HubError/Code/nodeStopped``.
+    /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/nodeNotRunning`` if the node
+    ///   was not running by the deadline, or ``HubError/Code/nodeStopped``.
     public var result: StartResult {
         get async throws(HubError) {
             try await hub.outcome(of: tracker).started(hub.resolver, replicas: hub.runtime.activeReplicas)
@@ -35,8 +35,8 @@ public struct StopOperation: Sendable {
     /// The result, available once every child has an outcome or the deadline has passed. Any task may await it any
     /// number of times. Cancelling that task cancels neither the wait nor the operation.
     ///
-    /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/noChildren``,
-    ///   ``HubError/Code/nodeNotRunning`` if the node was not running by the deadline, ``HubError/Code/nodeStopped``.
+    /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/nodeNotRunning`` if the node
+    ///   was not running by the deadline, or ``HubError/Code/nodeStopped``.
     public var result: StopResult {
         get async throws(HubError) {
             try await hub.outcome(of: tracker).stopped(replicas: replicas, hasState: hub.runtime.mayHaveState)

@@ -48,6 +48,7 @@ final class OperationTracker: Sendable {
         state = Mutex(State(refused: refused))
     }
 
+    /// Whether the machine has nothing to decide, which includes an empty list.
     var areAllRefused: Bool { state.withLock { $0.refused.count == children.count } }
 
     // MARK: Progress

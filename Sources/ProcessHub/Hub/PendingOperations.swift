@@ -43,9 +43,7 @@ final class PendingOperations: Sendable {
     ///
     /// - Returns: the tracker.
     func submit(_ tracker: OperationTracker, within time: Duration, _ request: @escaping Request) -> OperationTracker {
-        if tracker.children.isEmpty {
-            tracker.fail(HubError(.noChildren, "no children were specified", outcome: .notExecuted))
-        } else if tracker.areAllRefused {
+        if tracker.areAllRefused {
             tracker.finish(isRolledBack: false)
         } else {
             add(tracker, within: time, request)

@@ -69,12 +69,12 @@ struct ChildRulesTests {
         _ = try Hub("h", on: testNode("a")) { $0.children = [child] }
     }
 
-    @Test("an empty batch and a child declared twice fail with specific errors")
+    @Test("an empty batch has an empty result, and a child declared twice is refused")
     func nothing() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node)
-        #expect(await failure { try await hub.start([]).result }?.code == .noChildren)
-        #expect(await failure { try await hub.stop([]).result }?.code == .noChildren)
+        #expect(try await hub.start([]).result.get().isEmpty)
+        #expect(try await hub.stop([]).result.get().isEmpty)
         let error = #expect(throws: HubError.self) {
             try Hub("other", on: node) { $0.children = [Self.child("c"), Self.child("c")] }
         }
