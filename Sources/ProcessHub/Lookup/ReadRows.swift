@@ -353,7 +353,8 @@ extension ReadRows {
         }
         let old = rows[Int(slot)].hasMore ? more[slot] : nil
         let hub = rows[Int(slot)].hub
-        if let instance = rows[Int(slot)].instance, old?.about ?? .nothing != about {
+        // The instance of a stopped child keeps its last metadata and tags while it ends.
+        if rows[Int(slot)].isDesired, let instance = rows[Int(slot)].instance, old?.about ?? .nothing != about {
             instance.info.applyRegistry(metadata: about.metadata, tags: about.tags)
         }
         if old?.about.tags ?? [] != about.tags {
