@@ -75,6 +75,8 @@ package enum Limits {
     package static let declaredWait: Duration = .seconds(1)
     /// How often an operation checks whether the declared child that it waits for has been recorded.
     package static let declaredPollInterval: Duration = .milliseconds(10)
+    /// How often a call looks for a replica that is still being made.
+    package static let replicaPollInterval: Duration = .milliseconds(20)
     /// The most turns in a call's chain.
     package static let chainTurns = 64
     /// The time between two probes for a deadlock among call-backs. It doubles while nothing changes.

@@ -13,8 +13,10 @@ public struct Replica<Process: HubProcess>: Sendable {
     private let process: Process
     /// Whether ordinary calls are routed to this instance.
     private let isCalled: Bool
+    private let hub: Hub
 
-    init(_ process: Process, on node: NodeName, _ role: Role, isCalled: Bool) {
+    init(_ process: Process, of hub: Hub, on node: NodeName, _ role: Role, isCalled: Bool) {
+        self.hub = hub
         self.process = process
         self.node = node
         self.role = role
@@ -23,14 +25,17 @@ public struct Replica<Process: HubProcess>: Sendable {
 
     /// Calls this specific instance.
     ///
-    /// A passive replica answers only the methods listed in ``Replicated/reads``.
+    /// A passive replica answers only the methods listed in ``Replicated/reads``. A call to a replica that is still
+    /// being made waits for it, up to the call's deadline.
     ///
     /// - Throws: the method's error, or ``HubError``: ``HubError/Code/notActive`` for a method that is not read-only,
-    ///   ``HubError/Code/unknownProcess`` if the instance no longer exists on the node.
+    ///   ``HubError/Code/unknownProcess`` if the instance no longer exists on the node, or was not made in time.
     public func call<Value: Sendable>(_ body: @Sendable (Process) async throws -> Value) async throws -> Value {
         if isCalled { return try await body(process) }
         var frame = CallFrame.current
-        frame.copyTarget = CopyTarget(process.id, on: node)
+        frame.copyTarget = CopyTarget(process.id, on: node) {
+            hub.runtime.replicas(of: process.id.child).dropFirst().contains { $0.node == node }
+        }
         return try await CallFrame.$current.withValue(frame) { try await body(process) }
     }
 }
@@ -43,7 +48,7 @@ extension Hub {
     public func replicas<P: HubProcess>(_ id: ChildID, as type: P.Type) throws(HubError) -> [Replica<P>] {
         let process = try process(id, as: type)
         return runtime.replicas(of: id).enumerated().map { index, replica in
-            Replica(process, on: replica.node, replica.role, isCalled: index == 0)
+            Replica(process, of: self, on: replica.node, replica.role, isCalled: index == 0)
         }
     }
 }

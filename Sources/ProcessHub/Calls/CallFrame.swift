@@ -84,10 +84,13 @@ final class CopyTarget: Sendable {
     let node: NodeName?
     /// The version and age of the state that answered the call.
     let answered = Mutex<(version: UInt64?, age: Duration)>((nil, .zero))
+    /// Whether `node` should still have a replica.
+    let isAssigned: @Sendable () -> Bool
 
-    init(_ id: ProcessID, on node: NodeName? = nil) {
+    init(_ id: ProcessID, on node: NodeName? = nil, isAssigned: @escaping @Sendable () -> Bool = { false }) {
         self.id = id
         self.node = node
+        self.isAssigned = isAssigned
     }
 }
 

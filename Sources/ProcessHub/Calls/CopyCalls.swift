@@ -7,17 +7,6 @@ internal import Synchronization
 // - For a *synchronous* kind, it makes the reply to a local call wait until the copies have the call's changes.
 // - It routes a call to the replica that the caller has chosen.
 
-extension HubID {
-    /// The hub id under which the read table lists this node's replicas of the hub's processes. It ends with a control
-    /// character, so it cannot collide with a real hub id.
-    var ofCopies: HubID { HubID(rawValue: rawValue + "\u{1F}") }
-    var isOfCopies: Bool { rawValue.utf8.last == 0x1F }
-    /// Like `ofCopies`, for the replicas on another node.
-    func copies(on node: NodeName) -> HubID { HubID(rawValue: "\(rawValue)\u{1F}\(node.rawValue)\u{1F}") }
-    /// The real hub id, without the suffix for replicas.
-    var shown: HubID { isOfCopies ? HubID(rawValue: String(rawValue.prefix { $0 != "\u{1F}" })) : self }
-}
-
 extension Epoch {
     /// Lower than any instance's epoch, so the instance responds with its own.
     static let lowest = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 0)))
@@ -158,17 +147,30 @@ final class LocalReply: Sendable {
 extension CallDriver {
     /// Makes a call to the replica on a given node. If no node is given, a local replica answers a read-only method,
     /// and the active instance answers the rest.
+    ///
+    /// A start returns before the replicas are made, so a call waits for one that is assigned to its node.
     func callCopy(
         _ target: CopyTarget, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace, _ frame: CallFrame
     ) async throws -> [UInt8]? {
         var frame = frame
         frame.copyTarget = nil
+        let end = frame.limit ?? Clock.elapsed().advanced(by: callDeadline)
         if let node = target.node, node != name {
             let copy = ProcessID(hub: target.id.hub.copies(on: node), child: target.id.child)
-            return try await sender.callRemotely(
-                copy, method, try sender.encode(arguments, for: copy, method), frame, to: node)
+            let bytes = try sender.encode(arguments, for: copy, method)
+            frame.bound(at: end)
+            while true {
+                do {
+                    return try await sender.callRemotely(copy, method, bytes, frame, to: node)
+                } catch let error as HubError where error.code == .unknownProcess && error.outcome == .notExecuted {
+                    guard await waits(for: target, until: end) else { throw error }
+                }
+            }
         }
         let copy = ProcessID(hub: target.id.hub.ofCopies, child: target.id.child)
+        while target.node != nil, table.instance(target.id) ?? table.instance(copy) == nil {
+            guard await waits(for: target, until: end) else { break }
+        }
         let isRead = kinds.plan(of: method.kind)?.replication?.reads.contains(method.name) ?? false
         if let instance = table.instance(target.id) ?? (isRead || target.node != nil ? table.instance(copy) : nil) {
             guard instance.kind.kind == method.kind else { throw server.wrongKind(instance, method) }
@@ -181,9 +183,20 @@ extension CallDriver {
             }
             if try await server.callLocally(instance, method, arguments, result, frame) { return nil }
         }
-        if target.node != nil { throw HubError(refused: .notHere, "\(target.id)", outcome: .notExecuted) }
+        if target.node != nil {
+            throw HubError(.unknownProcess, "\(target.id) has no replica on \(name)", outcome: .notExecuted)
+        }
         return try await sender.callRemotely(
             target.id, method, try sender.encode(arguments, for: target.id, method), frame)
+    }
+
+    /// Pauses for a replica that does not exist yet.
+    ///
+    /// - Returns: `false` if the call must fail: the replica is no longer assigned, or the caller cannot wait longer.
+    private func waits(for target: CopyTarget, until end: Instant) async -> Bool {
+        let pause = Limits.replicaPollInterval
+        guard Clock.elapsed().advanced(by: pause) < end, target.isAssigned() else { return false }
+        return (try? await Task.sleep(for: pause)) != nil
     }
 
     /// Records the version and age of the answering instance's state.

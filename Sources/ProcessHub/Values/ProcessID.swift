@@ -53,7 +53,18 @@ public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
         hasher.combine(child)  // Few hubs share a child id; equality tells them apart.
     }
 
-    public var description: String { "\(hub)/\(child)" }
+    public var description: String { "\(hub.shown)/\(child)" }
+}
+
+extension HubID {
+    /// The hub id under which the read table lists this node's replicas of the hub's processes. It ends with a control
+    /// character, so it cannot collide with a real hub id.
+    var ofCopies: HubID { HubID(rawValue: rawValue + "\u{1F}") }
+    var isOfCopies: Bool { rawValue.utf8.last == 0x1F }
+    /// Like `ofCopies`, for the replicas on another node.
+    func copies(on node: NodeName) -> HubID { HubID(rawValue: "\(rawValue)\u{1F}\(node.rawValue)\u{1F}") }
+    /// The real hub id, without the suffix for replicas.
+    var shown: HubID { isOfCopies ? HubID(rawValue: String(rawValue.prefix { $0 != "\u{1F}" })) : self }
 }
 
 final class StartSpec: Sendable {

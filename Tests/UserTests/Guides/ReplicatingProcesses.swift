@@ -107,7 +107,7 @@ struct ReplicatingProcessesTests {
             let replicas = try hubs[1].replicas("l-1", as: Lobby.self)
             #expect(Set(replicas.map(\.node)) == ["x", "y", "z"])
             for replica in replicas {
-                try await eventually { (try? await replica.call { try await $0.greet() }) == replica.node }
+                #expect(try await replica.call { try await $0.greet() } == replica.node)
             }
         }
     }
