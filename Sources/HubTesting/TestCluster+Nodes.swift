@@ -74,7 +74,8 @@ extension TestCluster {
     /// A kind may be replaced by another type with the same `kind` name. References of both types work afterwards.
     ///
     /// - Parameter configure: sets up the new hubs, in place of the earlier closure.
-    /// - Throws: `HubError` with the reason if a process cannot be handed to a new node. The deploy is then half done.
+    /// - Throws: `HubError` with the reason if a new node refuses to start, or a process cannot be handed to it. The
+    ///   deploy is then half done.
     public func deploy(_ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void) async throws {
         try await deploy { hub, _ in try configure(&hub) }
     }
@@ -184,6 +185,7 @@ extension TestCluster {
         node.listens(at: address)
         network.note(address, of: node.name)
         try node.enter(.running, from: .starting)
+        state.withLock { $0.launched.append(node) }
     }
 
     /// Gives a node the address of a running node that it can reach, so that it joins the cluster.
@@ -193,8 +195,17 @@ extension TestCluster {
     }
 
     func settleAfterStart() async throws {
+        let nodes = state.withLock { exchange(&$0.launched, with: []) } + live
         try await meet()
-        for node in live where node.phase == .running { try await node.hub?.whenReady() }
+        for node in live where node.phase == .running {
+            do { try await node.hub?.whenReady() } catch { if node.node.refusalToRun == nil { throw error } }
+        }
+        for node in nodes {
+            guard let refusal = node.node.refusalToRun else { continue }
+            await node.untilEnded()
+            try await settle()
+            throw refusal
+        }
         // Only hashing is sure to respect the caller node's placement weight of 0, which keeps processes off it. So
         // drain that node under other strategies.
         if !hub.isHashed, hub.node.view?[Self.caller]?.service == .inService { _ = try await hub.node.drain() }

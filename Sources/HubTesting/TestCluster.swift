@@ -59,6 +59,8 @@ public final class TestCluster: Sendable {
         var nodes: [NodeName: TestNode] = [:]
         var fates: [NodeName: Fate] = [:]
         var traits: [NodeName: NodeTraits] = [:]
+        /// The nodes that were launched since the cluster last settled after a start.
+        var launched: [TestNode] = []
         /// Replaces the node that has crashed at a save.
         var replacement: Task<Void, Never>?
         /// How long the cluster has waited for each pending step of a timer, a send or an activity.

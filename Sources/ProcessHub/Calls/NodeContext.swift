@@ -164,6 +164,10 @@ protocol Home: AnyObject, Sendable {
     func foundInStore(_ addresses: [PeerAddress])
     /// Ends the node, whose `run()` then throws this reason.
     func leave(forSetupFault why: String)
+    /// Does the same to a node that has joined. It leaves gracefully, because processes may have moved to it.
+    func refuseToRun(because why: String)
+    /// The error for that reason, if there is one.
+    var refusalToRun: HubError? { get }
     /// `nil` if the node has no such hub.
     func environment(of hub: HubID) -> HubEnvironment?
     func systemStates(of hub: HubID) -> (any SystemStateDelegate)?

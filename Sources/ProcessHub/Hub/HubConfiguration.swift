@@ -17,6 +17,7 @@ public struct HubConfiguration: Sendable {
     public var ignoredKinds: Set<ProcessKind> = []
     /// Declared children, which the hub starts on their owners once this node is a member. A child that has already
     /// been started is left alone unless its ``Child/revision`` is lower. Every member may declare the same children.
+    /// A node that declares other arguments at the same revision refuses to start.
     /// While any member declares a stopped child, it stays stopped until you start it explicitly.
     public var children: [Child] = []
     /// What happens to a declared child once no member declares it, for example after a deploy.

@@ -17,6 +17,8 @@ final class NodeLifecycle: Sendable {
     private let phase = Mutex(Phase.ahead)
     private let address = Mutex<PeerAddress?>(nil)
     private let fault = Mutex<HubError?>(nil)
+    /// The error that `run()` throws after a graceful leave.
+    let refusal = Mutex<HubError?>(nil)
     /// Opens when the node listens, or ends without having listened.
     private let begun = Latch()
     /// Opens when the node is asked to leave, or has ended.

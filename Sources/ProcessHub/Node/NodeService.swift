@@ -23,10 +23,10 @@ extension Node {
     ///
     /// - Throws: ``HubError`` if a setting is invalid, a certificate is unreadable, the address cannot be bound, or the
     ///   node has run before. Nothing has started in these cases. It also throws if PostgreSQL's tables need a change
-    ///   that the node's role may not make. Throws ``HubError/Code/nameTaken`` (outcome
-    ///   `executed`) after leaving if another node with this name joined first; the later node closes its connections
-    ///   before it stops its processes. A node that has run for 30 seconds only logs a refused connection, and stays
-    ///   until the members decide which of the two must leave.
+    ///   that the node's role may not make, or if a declared child has other arguments at the same revision. Throws
+    ///   ``HubError/Code/nameTaken`` (outcome `executed`) after leaving if another node with this name joined first;
+    ///   the later node closes its connections before it stops its processes. A node that has run for 30 seconds only
+    ///   logs a refused connection, and stays until the members decide which of the two must leave.
     public func run() async throws { try await run(beside: nil) }
 
     fileprivate func run(beside body: NodeBody?) async throws {
@@ -42,7 +42,7 @@ extension Node {
             board.close()
             throw error
         }
-        if let fault = lifecycle.leftBecause { throw fault }
+        if let fault = lifecycle.leftBecause ?? refusalToRun { throw fault }
         try body?.result()
     }
 
@@ -143,6 +143,13 @@ extension Node {
     func leave(forSetupFault why: String) {
         lifecycle.leave(because: HubError(.invalidConfiguration, why, outcome: .notExecuted))
     }
+
+    func refuseToRun(because why: String) {
+        lifecycle.refusal.withLock { $0 = $0 ?? HubError(.invalidConfiguration, why, outcome: .notExecuted) }
+        lifecycle.leave()
+    }
+
+    package var refusalToRun: HubError? { lifecycle.refusal.withLock { $0 } }
 
     /// Cleans up, without throwing, after the node was asked to leave before it could join.
     private func endEarly() {

@@ -5,7 +5,8 @@ internal import Logging
 internal import Synchronization
 
 // Starts the *declared* children, which are those in ``HubConfiguration/children``. Every member asks for them when its
-// hub begins, and leaves alone those that exist already.
+// hub begins, and leaves alone those that exist already. If one exists with other arguments at the same revision, the
+// node refuses to start.
 
 extension HubRuntime {
     /// Starts the declared children, retrying until each is in the registry or has failed permanently.
@@ -16,13 +17,18 @@ extension HubRuntime {
         // The task ends with the hub, which fails its operations and ends the retry loop.
         Task.detached {
             var missing = self.declared
-            defer { self.endDeclaring(self.declared.map(\.id)) }
+            defer { self.endDeclaring(self.declaredIDs) }
+            defer { self.state.withLock { $0.hasStartedDeclared = true } }
+            // Check first, so that a release which is refused revises no other child.
+            guard (try? await self.whenInformed()) != nil, (try? self.checkDeclared(warns: true)) != nil else { return }
             while !missing.isEmpty, !self.isOver {
                 do throws(HubError) {
                     let start = self.start(missing, options) { [weak self] in
                         self?.endDeclaring($0.filter(Self.isFinal).map(\.child))
                     }
                     let retried = self.childrenToRetry(of: missing, after: try await start.outcome())
+                    // Another node may have declared the child at the same time.
+                    guard (try? self.checkDeclared()) != nil else { return }
                     self.endDeclaring(Set(missing.map(\.id)).subtracting(retried.map(\.id)))
                     missing = retried
                 } catch {
@@ -34,6 +40,34 @@ extension HubRuntime {
                 }
                 if !missing.isEmpty { try? await Task.sleep(for: Limits.declaredRetry, clock: .continuous) }
             }
+        }
+    }
+
+    /// Ends the node if a declaration would be ignored. Once its declared children have started, it stays.
+    ///
+    /// - Parameter warns: whether to log the declarations that give way to a user's arguments.
+    func checkDeclared(warns: Bool = false) throws(HubError) {
+        for child in state.withLock({ $0.hasStartedDeclared }) ? [] : declared {
+            // Other bytes may be the same value, which only a node that has the kind can tell.
+            guard let entry = desiredEntry(of: child.id), let running = entry.child(ignoring: child),
+                kinds.contains(child.kind), withCurrentBytesIfEqual(child).arguments != running.arguments
+            else { continue }
+            let why =
+                "hub \(id) declares \(child.id) with other arguments than it has at revision \(child.revision): "
+                + "to change them, declare it with `revision: \(child.revision &+ 1)`"
+            if !entry.mayOverrideDeclaration {
+                calls.home?.refuseToRun(because: why)
+            } else if warns {
+                logger.warning("a declared child keeps its arguments", metadata: ["why": "\(why)"])
+            }
+        }
+        if let refusal = calls.home?.refusalToRun { throw refusal }
+    }
+
+    func desiredEntry(of child: ChildID) -> DesiredChild? {
+        driver.inspect { machine -> DesiredChild? in
+            guard let slot = machine.registry.peek(child) else { return nil }
+            return machine.registry.desiredEntry(of: slot)
         }
     }
 

@@ -17,6 +17,7 @@ final class HubRuntime: NodeComponent, HubPart, HubOperations {
     struct State {
         var hasBegun = false
         var hasAwaitedDeclared = false
+        var hasStartedDeclared = false
         var hasAnnouncedShutdown = false
     }
 
@@ -28,6 +29,7 @@ final class HubRuntime: NodeComponent, HubPart, HubOperations {
     let exposed = Mutex<[ExposedCall]?>(nil)
     let hooks: HookDispatcher
     let declared: [Child]
+    let declaredIDs: Set<ChildID>
     /// The declared children whose first start on this node has no final outcome yet.
     let declaring: Mutex<Set<ChildID>>
     private let distribution: HubDistribution
@@ -93,7 +95,8 @@ final class HubRuntime: NodeComponent, HubPart, HubOperations {
         isHashed = configuration.distribution is RendezvousHashing
         wakes = Wakes(of: id, calls)
         declared = configuration.children
-        declaring = Mutex(Set(settings.declared))
+        declaredIDs = Set(settings.declared)
+        declaring = Mutex(declaredIDs)
         mayHaveSeveralActive =
             settings.hasReplicas && (configuration.redundancy as? ReplicatedInstances)?.model != .activePassive
         // Spacing coalesces ticks: finished operations leave many timers that expire with nothing to do.
@@ -314,6 +317,7 @@ extension HubRuntime {
         guard (try? await untilDeclared(declared.map(\.id), atMost: Limits.declaredWait)) != nil else {
             throw cancelled()
         }
+        try checkDeclared()
         state.withLock { $0.hasAwaitedDeclared = true }
     }
 
