@@ -139,13 +139,13 @@ extension HubContext {
         let (id, kind, requires) = (item.child.id, item.child.kind, item.child.requires)
         if isRunning(found) || (nodes.isEmpty && requires.isEmpty) {
             if let owner = owner(of: id, found, kind: kind) { return owner }
-            guard let slot = found.slot, registry.hasRequirement(slot) else { return nil }
+            guard let slot = found.slot, registry.hasRequirement(slot) || followsRoot(slot) else { return nil }
         } else if let owner = candidates.owner(of: id, hash: found.hash, kind: kind, on: nodes, requires: requires) {
             return owner
         } else if requires.isEmpty || isAway(item, found) {
             return nil
         }
-        // No member is fit. One that has the kind records the child, which then waits.
+        // No member is fit for the child or its root. One that has the kind records the child, which then waits.
         return candidates.owner(of: id, hash: found.hash, kind: kind, on: [.anywhere])
     }
 
