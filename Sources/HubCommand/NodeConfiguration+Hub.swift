@@ -20,9 +20,13 @@ extension NodeConfiguration {
             if ownership != nil { hub.authority = authority }
             if let replicas { hub.redundancy = replicas == 1 ? SingleInstance.single : .replicated(replicas) }
             if let strategy { hub.partition = strategy }
-            if secret != nil, hub.store?.isShared == true, hub.chosenPartition == nil { hub.partition = .sharedStore }
+            if isAlone, hub.store?.isShared == true, hub.chosenPartition == nil { hub.partition = .divergence }
         }
     }
+
+    /// Whether nothing is set by which the node could meet another. In a deploy, its replacement must then serve
+    /// without having met it.
+    private var isAlone: Bool { secret == nil && certificate == nil && listen == nil && !hasSeeds }
 
     private func authority(in store: StoreSetting?) throws(Fault) -> (any Authority)? {
         switch (ownership, store?.authority) {

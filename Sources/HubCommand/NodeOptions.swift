@@ -54,8 +54,8 @@ package struct NodeOptions: ParsableArguments {
         gracefully. Every address must be a loopback address, unless the node has certificates or a secret.
 
         PHUB_SECRET is the same for all nodes: make it with `openssl rand -hex 32`. With a secret and PostgreSQL, \
-        nodes find each other in the database, and the partition strategy is sharedStore by default. While you \
-        change the secret, put the old one into PHUB_FORMER_SECRET.
+        nodes find each other in the database. While you change the secret, put the old one into \
+        PHUB_FORMER_SECRET.
 
         The file is a JSON object with the keys name, listen, advertise, seeds, dns, cluster, certificate, key, \
         authority, zone, weight, labels, status, logLevel, admin, adminHosts, store, ownership, replicas, \

@@ -144,6 +144,8 @@ extension TestCluster {
             hub.store = stores.store(of: node.name) ?? .memory
             hub.formerMembersTime = TestTiming.formerMembersTime
             try configure(&hub, node.name)
+            // A crashed node's vote expires in real time, and meanwhile a small cluster would refuse the test's calls.
+            if hub.store?.isShared == true, hub.chosenPartition == nil { hub.partition = .divergence }
             hub.store = hub.store?.faulty(by: stores, for: node.access)
             settings = hub
         }

@@ -10,6 +10,19 @@ import Testing
 @Suite("A database on the command line", .live)
 struct StoreSettingTests {
     @Test(
+        "a shared store decides which side serves, unless the node can meet no other",
+        arguments: [
+            [:], ["PHUB_SECRET": "secret"], ["PHUB_SEEDS": "127.0.0.1:7946"], ["PHUB_LISTEN": "127.0.0.1:7946"],
+        ] as [[String: String]])
+    func partition(environment: [String: String]) throws {
+        var hub = HubConfiguration()
+        hub.store = MemoryStore()
+        try NodeConfiguration(environment: environment).hubSettings()(&hub)
+        #expect((hub.partition is Divergence) == environment.isEmpty)
+        #expect((hub.partition is SharedStoreQuorum) == !environment.isEmpty)
+    }
+
+    @Test(
         "a mistaken address is refused without its password", .needs(.fullRun),
         arguments: [
             ("STORE", "postgresql://u:sesame@x@127.0.0.1/d"), ("STORE", "postgresql://u:sesame%zz@127.0.0.1/d"),

@@ -70,9 +70,14 @@ package struct HubSetup: Sendable {
     package init() {}
 
     /// The chosen strategy, or else the safe one. Two sides that each have their own copies of a state would both change
-    /// it. A shared store refuses the writes of one, and processes without a saved state lose nothing by running twice.
+    /// it. With a shared store, they would take a process from each other in turns. Processes without a saved state
+    /// lose nothing by running twice.
     package var partition: any PartitionStrategy {
-        get { chosenPartition ?? (copiesStates ? MajorityQuorum.ofHosts : Divergence()) }
+        get {
+            if let chosenPartition { return chosenPartition }
+            if store == .shared { return SharedStoreQuorum() }
+            return copiesStates ? MajorityQuorum.ofHosts : Divergence()
+        }
         set { chosenPartition = newValue }
     }
 

@@ -74,8 +74,9 @@ public struct HubConfiguration: Sendable {
     /// How long a missing node has to return before the others replace its directory's copies. After a full restart,
     /// supervised processes wait as long for the former members. A shared store needs neither wait.
     public var formerMembersTime: Duration = .seconds(30)
-    /// Which side of a network partition keeps running. If states are kept in replicas or directories, the default is
-    /// the side with most of the nodes that can host processes. Otherwise every side runs. See <doc:NetworkPartitions>.
+    /// Which side of a network partition keeps running. With a shared store, the default is `.sharedStore`. If states
+    /// are kept in replicas or directories, it is the side with most of the nodes that can host processes. Otherwise
+    /// every side runs. See <doc:NetworkPartitions>.
     public var partition: any PartitionStrategy {
         get { chosenPartition ?? defaultPartition }
         set { chosenPartition = newValue }

@@ -68,7 +68,7 @@ public struct Discovery: Hashable, Sendable {
     }
 
     /// The nodes write their addresses into their hubs' shared store, such as PostgreSQL, and dial those that they see
-    /// being renewed there. Use it with the partition strategy `.sharedStore`, or a new node serves alone for seconds.
+    /// being renewed there. Keep the partition strategy `.sharedStore`, or a new node serves alone for seconds.
     ///
     /// A node that listens on all interfaces writes up to eight of their addresses, unless it advertises one.
     public static let sharedStore = Discovery(seeds: [], names: [], usesStore: true)

@@ -72,7 +72,8 @@ struct HubSetupTests {
         sized.partition = .majority(initialSize: 1)
         #expect(!sized.settings().hub.doubtsEmptyStart)
         setup.kinds["cart"] = nil
-        #expect(setup.partition is Divergence)
+        #expect((setup.partition is SharedStoreQuorum) == (store == .shared))
+        #expect((setup.partition is Divergence) == (store != .shared))
     }
 
     @Test("by default, a dynamic quorum lets neither half of an even split serve")

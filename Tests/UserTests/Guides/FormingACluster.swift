@@ -16,7 +16,6 @@ enum FormingGuide {
             let hub = try Hub("shop", on: node) {
                 $0.processes = [Order.self, Shelf.self]
                 $0.store = .postgres("postgresql://shop@db/shop")
-                $0.partition = .sharedStore
             }
             try node.serveAdmin()
             // Doc: end

@@ -10,7 +10,6 @@ enum PostgreSQLGuide {
         static func tune(_ configuration: inout HubConfiguration) {
             // Doc: UsingPostgreSQL.md
             configuration.store = .postgres("postgresql://shop@db/shop")
-            configuration.partition = .sharedStore
             // Doc: end
             // Doc: NeverTwice.md
             configuration.authority = .postgres("postgresql://shop@db/shop")
