@@ -17,6 +17,7 @@ public struct HubConfiguration: Sendable {
     public var ignoredKinds: Set<ProcessKind> = []
     /// Declared children, which the hub starts on their owners once this node is a member. A child that has already
     /// been started is left alone unless its ``Child/revision`` is lower. Every member may declare the same children.
+    /// A node that declares other arguments at the same revision refuses to start.
     /// While any member declares a stopped child, it stays stopped until you start it explicitly.
     public var children: [Child] = []
     /// What happens to a declared child once no member declares it, for example after a deploy.
@@ -73,8 +74,9 @@ public struct HubConfiguration: Sendable {
     /// How long a missing node has to return before the others replace its directory's copies. After a full restart,
     /// supervised processes wait as long for the former members. A shared store needs neither wait.
     public var formerMembersTime: Duration = .seconds(30)
-    /// Which side of a network partition keeps running. If states are kept in replicas or directories, the default is
-    /// the side with most of the nodes that can host processes. Otherwise every side runs. See <doc:NetworkPartitions>.
+    /// Which side of a network partition keeps running. With a shared store, the default is `.sharedStore`. If states
+    /// are kept in replicas or directories, it is the side with most of the nodes that can host processes. Otherwise
+    /// every side runs. See <doc:NetworkPartitions>.
     public var partition: any PartitionStrategy {
         get { chosenPartition ?? defaultPartition }
         set { chosenPartition = newValue }
