@@ -24,6 +24,8 @@ package struct DesiredChild: Equatable, Sendable {
         package var originalSince: Stamp?
         /// The operation that made the start, if another one has changed the child since.
         package var starter: RequestID?
+        /// A user has chosen the arguments, by an update or by starting a declared child.
+        package var hasUsersArguments = false
 
         package init(lastStop: Stamp = .zero, originalSince: Stamp? = nil, starter: RequestID? = nil) {
             self.lastStop = lastStop

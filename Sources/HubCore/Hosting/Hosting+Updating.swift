@@ -118,9 +118,10 @@ extension Hosting {
         let stamp = max(update.stamp, Stamp(time: hub.registry.stamp(of: slot).time + 1, incarnation: hub.incarnation))
         updates[slot]?.stamp = stamp
         // The entry names no operation. It would count as that operation's start, which a failure rolls back.
-        let entry = DesiredChild(
+        var entry = DesiredChild(
             id: old.id, stamp: stamp, since: update.since, operationID: RequestID(node: hub.incarnation),
             content: .running(old.updated(to: update.item.child), placedOn: hub.registry.placedOn(slot)))
+        entry.past.hasUsersArguments = true
         _ = hub.registry.take(entry, from: hub.node, at: hub.now, into: &hub.step.actions)
         _ = hub.registry.replicateAgain(slot)
         hub.registry.noteNewArguments(false, slot)

@@ -305,9 +305,10 @@ extension HubMachine {
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         // A wake or a repeated declaration ends no start.
         let isByUser = !request.isDeclared && !request.isSpeculative && item.sleptUnder == .none
-        let past = isByUser ? found.slot.map(hub.registry.pastOfNewStart(over:)) : nil
+        var past = (isByUser ? found.slot : nil).map(hub.registry.pastOfNewStart(over:)) ?? .init()
+        past.hasUsersArguments = isByUser && isDeclared(item.child.id)
         let recorded = hub.registry.setDesired(
-            content, since: since, for: item.child.id, at: found, operationID: request.operation, past: past ?? .init(),
+            content, since: since, for: item.child.id, at: found, operationID: request.operation, past: past,
             as: request.isSpeculative ? .speculative : .registered, hub.now, into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)

@@ -13,6 +13,11 @@ extension HubMachine {
         hub.due.add(.undeclared, at: hub.now.advanced(by: hub.settings.undeclared.time))
     }
 
+    /// Whether this node or another member declares the child.
+    func isDeclared(_ child: ChildID) -> Bool {
+        hub.registry.settings.declared.contains(child) || declarations.contains(child)
+    }
+
     private var otherIncarnations: Set<Incarnation> {
         hub.memberIncarnations.subtracting(CollectionOfOne(hub.incarnation))
     }

@@ -38,9 +38,7 @@ extension HubMachine {
 
     private mutating func refusal(toUpdate child: Child, _ slot: Slot, to kind: ProcessKind) -> ChildFault? {
         if child.kind != kind { return .alreadyStarted(hub.activation(of: slot)) }
-        if hub.settings.declared.contains(child.id) || declarations.contains(child.id) {
-            return .refused(Declarations.refusalOfUpdate)
-        }
+        if isDeclared(child.id) { return .refused(Declarations.refusalOfUpdate) }
         guard let penalty = hub.penalty(of: slot) else { return nil }
         return .startFailed(StartFault(penalty.errorCode, penalty.reason), on: hub.node)
     }

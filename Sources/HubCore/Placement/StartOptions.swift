@@ -52,10 +52,10 @@ public struct StartOptions: Hashable, Sendable {
     public enum ExistingPolicy: UInt8, Hashable, Sendable, CaseIterable {
         /// The existing child fails with `alreadyStarted`. The other children continue.
         case refuse = 0
-        /// The existing child counts as started if it is of the same kind.
+        /// The existing child counts as started if it is of the same kind, and has not given up.
         case keep = 1
         /// An existing child of the same kind hands its state to a new instance with the new arguments, unless they are
-        /// equal. It keeps its tags, its metadata and its other settings.
+        /// equal. Tags that the start gives replace the child's. Its metadata and its other settings stay.
         ///
         /// If the initializer throws, the start fails, and the child goes on with its state and its old arguments. It
         /// cannot be combined with ``StartOptions/FailurePolicy/rollBack``.

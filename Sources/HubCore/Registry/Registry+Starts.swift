@@ -78,6 +78,9 @@ extension Registry {
             if desired == .running, since(of: slot) == new.since {
                 past.originalSince = past.originalSince ?? self.past(of: slot).originalSince
                 past.starter = starter(of: slot) == new.operationID ? nil : starter(of: slot)
+                if self.past(of: slot).hasUsersArguments, child.revision == revision(of: slot) {
+                    past.hasUsersArguments = true
+                }
             } else if desired == .running, kind(of: slot) != child.kind, isReplaced(slot, by: child) {
                 lastStop = max(lastStop, start(of: slot))
             }

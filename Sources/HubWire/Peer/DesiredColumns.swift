@@ -32,15 +32,15 @@ extension ByteWriter {
         }
     }
 
-    /// Writes the entries' pasts as the last extension field, unless none has one. Each is a byte with a bit for each of
-    /// its three parts, and the parts that it has.
+    /// Writes the entries' pasts as the last extension field, unless none has one. Each begins with a byte, whose three
+    /// lowest bits say which stamps follow. The next bit is `hasUsersArguments`.
     private mutating func pasts(of desiredEntries: [DesiredChild]) throws(WireFault) {
         guard desiredEntries.contains(where: { $0.past != DesiredChild.Past() }) else { return }
         try extensionField(ByteReader.pastsField) { field in
             for past in desiredEntries.lazy.map(\.past) {
                 let starter = past.starter.map { Stamp(time: $0.sequence, incarnation: $0.caller) }
                 let parts = [past.lastStop == .zero ? nil : past.lastStop, past.originalSince, starter]
-                field.u8(parts.reversed().reduce(0) { $0 << 1 | ($1 == nil ? 0 : 1) })
+                field.u8(parts.reversed().reduce(past.hasUsersArguments ? 1 : 0) { $0 << 1 | ($1 == nil ? 0 : 1) })
                 for case let stamp? in parts { field.stamp(stamp) }
             }
         }
@@ -164,9 +164,10 @@ extension ByteReader {
         let lastStop = parts & 1 == 0 ? .zero : try stamp()
         let originalSince = parts & 2 == 0 ? nil : try stamp()
         let starter = parts & 4 == 0 ? nil : try stamp()
-        return DesiredChild.Past(
-            lastStop: lastStop, originalSince: originalSince,
-            starter: starter.map { RequestID(caller: $0.incarnation, sequence: $0.time) })
+        var past = DesiredChild.Past(lastStop: lastStop, originalSince: originalSince)
+        past.starter = starter.map { RequestID(caller: $0.incarnation, sequence: $0.time) }
+        past.hasUsersArguments = parts & 8 != 0
+        return past
     }
 
     private mutating func scope() throws(WireFault) -> StopScope? {

@@ -41,22 +41,18 @@ final class PendingOperations: Sendable {
 
     /// Posts an operation to the machine, or keeps it until the hub runs.
     ///
-    /// - Parameter overrides: see ``OperationID/overridingStep``.
     /// - Returns: the tracker.
-    func submit(
-        _ tracker: OperationTracker, within time: Duration, overrides: Bool = false, _ request: @escaping Request
-    ) -> OperationTracker {
+    func submit(_ tracker: OperationTracker, within time: Duration, _ request: @escaping Request) -> OperationTracker {
         if tracker.areAllRefused {
             tracker.finish(isRolledBack: false)
         } else {
-            add(tracker, as: instances.nextOperation(overrides: overrides), within: time, request)
+            add(tracker, within: time, request)
         }
         return tracker
     }
 
-    private func add(
-        _ tracker: OperationTracker, as number: OperationID, within time: Duration, _ request: @escaping Request
-    ) {
+    private func add(_ tracker: OperationTracker, within time: Duration, _ request: @escaping Request) {
+        let number = instances.nextOperation()
         let deadline = Clock.elapsed().advanced(by: time)
         let phase = state.withLock { state -> Phase? in
             if state.phase == .waiting, state.early.count >= Limits.operations { return nil }

@@ -53,10 +53,7 @@ final class Instances: Sendable {
     var isLeaving: Bool { state.withLock { $0.isLeaving } }
 
     /// Returns an id that is unique across the node, so a hub that is stopped and recreated never reuses one.
-    func nextOperation(overrides: Bool = false) -> OperationID {
-        let step = overrides ? OperationID.overridingStep : 1
-        return OperationID(lastOperation.add(step, ordering: .relaxed).newValue / step * step)
-    }
+    func nextOperation() -> OperationID { OperationID(lastOperation.add(1, ordering: .relaxed).newValue) }
 
     func instance(_ id: InstanceID, of owner: InstanceOwner) -> Instance? {
         calls.table.instance(owner.process(id.child)).flatMap { $0.epoch == id.epoch ? $0 : nil }

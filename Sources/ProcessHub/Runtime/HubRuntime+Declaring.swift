@@ -17,7 +17,7 @@ extension HubRuntime {
         // The task ends with the hub, which fails its operations and ends the retry loop.
         Task.detached {
             var missing = self.declared
-            defer { self.endDeclaring(self.declaredIDs) }
+            defer { self.endDeclaring(self.declared.map(\.id)) }
             defer { self.state.withLock { $0.hasStartedDeclared = true } }
             // Check first, so that a release which is refused revises no other child.
             guard (try? await self.whenInformed()) != nil, (try? self.checkDeclared(warns: true)) != nil else { return }
@@ -64,7 +64,7 @@ extension HubRuntime {
         if let refusal = calls.home?.refusalToRun { throw refusal }
     }
 
-    func desiredEntry(of child: ChildID) -> DesiredChild? {
+    private func desiredEntry(of child: ChildID) -> DesiredChild? {
         driver.inspect { machine -> DesiredChild? in
             guard let slot = machine.registry.peek(child) else { return nil }
             return machine.registry.desiredEntry(of: slot)

@@ -22,8 +22,7 @@ extension HubRuntime {
         var options = options
         options.hasInvalidChild = !refused.isEmpty
         options.mayBeAsleep = storage.map { $0.hasSleepers || !handler.ready.isOpen } ?? false
-        let overrides = !options.isDeclared && !options.isWake && accepted.contains { declaredIDs.contains($0.id) }
-        return operations.submit(tracker, within: options.deadline, overrides: overrides) { [options] number, time in
+        return operations.submit(tracker, within: options.deadline) { [options] number, time in
             var options = options
             options.deadline = time
             return .startAsked(number, accepted, options)
@@ -140,36 +139,28 @@ extension HubRuntime {
         try id.validate()
         if let metadata { try ChildRules.check(metadata: metadata, of: id) }
         if let tags { try ChildRules.check(tags: tags, of: id) }
-        return submit(changeOf: id, within: deadline) { number, time in
+        return operations.submit(OperationTracker([id]), within: deadline) { number, time in
             .changeAsked(number, id, metadata: metadata, tags: tags, deadline: time)
         }
     }
 
     func move(_ id: ChildID, to node: NodeName, deadline: Duration) throws(HubError) -> OperationTracker {
         try id.validate()
-        return submit(changeOf: id, within: deadline) { number, time in
+        return operations.submit(OperationTracker([id]), within: deadline) { number, time in
             .moveAsked(number, id, to: node, deadline: time)
         }
     }
 
     func perform(_ move: RebalanceMove, deadline: Duration) -> OperationTracker {
-        submit(changeOf: move.id, within: deadline) { number, time in
+        operations.submit(OperationTracker([move.id]), within: deadline) { number, time in
             .rebalanceAsked(number, move.id, to: move.to, deadline: time)
         }
     }
 
     func pinTemporarily(_ id: ChildID, to node: NodeName?) -> OperationTracker {
-        submit(changeOf: id, within: calls.callDeadline) { number, time in
+        operations.submit(OperationTracker([id]), within: calls.callDeadline) { number, time in
             .temporaryPinAsked(number, id, to: node, deadline: time)
         }
-    }
-
-    /// A change replaces the child's entry, which must still tell where its arguments came from.
-    private func submit(
-        changeOf id: ChildID, within time: Duration, _ request: @escaping PendingOperations.Request
-    ) -> OperationTracker {
-        let overrides = desiredEntry(of: id)?.mayOverrideDeclaration == true
-        return operations.submit(OperationTracker([id]), within: time, overrides: overrides, request)
     }
 
     /// Performs ``HubEffect/lookUp(_:)``.

@@ -29,7 +29,6 @@ final class HubRuntime: NodeComponent, HubPart, HubOperations {
     let exposed = Mutex<[ExposedCall]?>(nil)
     let hooks: HookDispatcher
     let declared: [Child]
-    let declaredIDs: Set<ChildID>
     /// The declared children whose first start on this node has no final outcome yet.
     let declaring: Mutex<Set<ChildID>>
     private let distribution: HubDistribution
@@ -95,8 +94,7 @@ final class HubRuntime: NodeComponent, HubPart, HubOperations {
         isHashed = configuration.distribution is RendezvousHashing
         wakes = Wakes(of: id, calls)
         declared = configuration.children
-        declaredIDs = Set(settings.declared)
-        declaring = Mutex(declaredIDs)
+        declaring = Mutex(Set(settings.declared))
         mayHaveSeveralActive =
             settings.hasReplicas && (configuration.redundancy as? ReplicatedInstances)?.model != .activePassive
         // Spacing coalesces ticks: finished operations leave many timers that expire with nothing to do.
