@@ -104,12 +104,12 @@ extension Hosting {
         return hosted.epoch >= epoch && isCommitted(epoch, slot, &hub)
     }
 
-    /// Whether another node runs the child under a higher epoch, or the source's instance is of an earlier start.
+    /// Whether another node runs the child under a higher epoch, or the source's instance is of a start that has ended.
     private mutating func isOutdated(_ offer: WaitingOffer, _ hub: inout HubContext) -> Bool {
         guard let slot = hub.registry.slot(of: offer.child) else { return false }
         return hub.registry.copies(of: slot).contains { known in
             (known.node != hub.node && known.copy.status == .active && known.copy.epoch > offer.epoch)
-                || (known.node == offer.source && hub.registry.isOfEarlierStart(known.copy, slot))
+                || (known.node == offer.source && hub.registry.hasSuccessor(known.copy.start, of: slot))
         }
     }
 

@@ -132,10 +132,15 @@ extension HubMachine {
             !hub.candidates.places || item.child.link != nil || item.placedOn.isEmpty
         else { return owner }
         let entry = found.slot.map { hub.registry.stamp(of: $0) } ?? .zero
-        if let first = passedStarts.recent(of: item.child.id, at: hub.now), first.entry == entry, first.host != owner,
-            hub.view?.contains(first.host) == true, !hub.candidates.lacks(first.kind, first.host)
+        if let first = passedStarts.recent(of: item.child.id, at: hub.now), first.entry == entry,
+            hub.view?.contains(first.host) == true
         {
-            return first.kind == item.child.kind ? first.host : nil
+            if first.kind != item.child.kind {
+                // Even the same member may not get the two in order, because it passes on a kind that it lacks.
+                if !hub.candidates.takers(of: first.kind, requires: [:]).isEmpty { return nil }
+            } else if !hub.candidates.lacks(first.kind, first.host), first.host != owner {
+                return first.host
+            }
         }
         if owner != hub.node, hasRequirement || hub.candidates.avoids(item.child.kind, hub.node) {
             passedStarts.note(item.child, of: request.operation, to: owner, over: entry, at: hub.now)

@@ -81,6 +81,7 @@ extension HubMachine {
         hosting.endConflictIfDuplicateIsGone(slot, &hub)
         // The usual case skips gathering the facts.
         if hosting.isAtRest(slot, &owner, &hub) { return }
+        hub.registry.exchangeOverStarts(of: slot, at: hub.now)
         let facts = hosting.facts(of: slot, owner: owner.node(of: slot, &hub), &hub)
         carryOut(Reconciler.order(for: facts), for: slot, owner: owner)
     }

@@ -17,7 +17,7 @@ extension HubMachine {
                 hub.registry.renew(hub.incarnation, at: hub.now, into: &hub.step.actions)
             } else {
                 hub.registry = Registry(
-                    node: hub.node, incarnation: hub.incarnation, at: hub.now, settings: hub.settings.registry,
+                    node: hub.node, incarnation: hub.incarnation, at: hub.now, settings: hub.registry.settings,
                     clock: clock)
             }
         }

@@ -99,13 +99,23 @@ extension Registry {
     /// The copy as all but its host see it.
     @inline(__always)
     func asSeen(_ copy: Copy, of slot: Slot) -> Copy {
-        guard isOfEarlierStart(copy, slot) else { return copy }
+        guard copy.start != .zero, copy.start < since(of: slot), desired(of: slot) == .running else { return copy }
         return Copy(epoch: .none, status: .idle, goesOn: false, start: copy.start)
     }
 
-    @inline(__always)
-    func isOfEarlierStart(_ copy: Copy, _ slot: Slot) -> Bool {
-        copy.start != .zero && copy.start < since(of: slot) && desired(of: slot) == .running
+    /// Compares registries soon with each peer whose instance is of another start than the running child. One of the two
+    /// nodes lacks an entry, whose writer it may not reach.
+    mutating func exchangeOverStarts(of slot: Slot, at now: Instant) {
+        guard desired(of: slot) == .running else { return }
+        var row = desiredEntries[slot.index].firstCopy
+        while row != .none {
+            let copy = copies[row]
+            row = copy.nextOfChild
+            guard copy.start != .zero, copy.start != since(of: slot), copy.goesOn,
+                let peer = peer(slices[Int(copy.slice)].hubBoot.incarnation)
+            else { continue }
+            peers[peer].roundDue = min(peers[peer].roundDue, now.advanced(by: timeout(peer)))
+        }
     }
 
     /// Whether a start of the child that has ended still has an instance, or a descendant with one.

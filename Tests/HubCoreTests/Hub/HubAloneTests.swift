@@ -181,7 +181,7 @@ struct HubAloneTests {
         let after = cluster["a"].activated.keys.filter { $0.child == "c" }.count
         #expect((before + 9...before + 15).contains(after))
         // Who asks for it does not wait.
-        cluster.start([Child(id: "c", kind: "crash")], on: "a")
+        cluster.start([Child(id: "c", kind: "crash")], on: "a", StartOptions(existing: .keep))
         cluster.run(.seconds(1))
         #expect(cluster["a"].activated.keys.filter { $0.child == "c" }.count > after)
         #expect(cluster.faults == [])

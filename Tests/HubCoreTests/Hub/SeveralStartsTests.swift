@@ -10,10 +10,14 @@ struct SeveralStartsTests {
     private static let names: [NodeName] = ["a", "b", "c"]
 
     private func cluster(seed: Int = 1, _ configure: (inout HubSettings) -> Void = { _ in }) -> HubCluster {
-        var settings = HubSettings()
-        settings.handovers = ["cart", "heavy"]
-        configure(&settings)
-        return HubClusterTests().cluster(3, seed: UInt64(seed), settings)
+        let cluster = HubCluster(seed: UInt64(seed))
+        cluster.settings.handovers = ["cart", "heavy"]
+        configure(&cluster.settings)
+        // Twice, because the first incarnations are those by which a tombstone encodes its reason.
+        for name in Self.names + Self.names { cluster.boot(name) }
+        cluster.view(of: Self.names)
+        cluster.run(.seconds(2))
+        return cluster
     }
 
     private func child(_ id: ChildID = "x", _ kind: ProcessKind = "cart", _ arguments: UInt8, under: ChildID? = nil)
@@ -160,13 +164,13 @@ struct SeveralStartsTests {
         let slot = try #require(registry.peek("x"))
         let epoch = registry.mintEpoch(at: cluster.now)
         let earlier = Stamp(time: 1, incarnation: Incarnation(rawValue: 1))
-        #expect(registry.asSeen(Copy(epoch: epoch, status: .active), of: slot).status == .active)
-        #expect(registry.asSeen(Copy(epoch: epoch, status: .active, start: earlier), of: slot).status == .idle)
+        #expect(registry.asSeen(HubCore.Copy(epoch: epoch, status: .active), of: slot).status == .active)
+        #expect(registry.asSeen(HubCore.Copy(epoch: epoch, status: .active, start: earlier), of: slot).status == .idle)
     }
 
     // MARK: - Operations that overlap
 
-    @Test("of two kinds that start at once under a strategy without records, one is refused", arguments: 1...4)
+    @Test("of two kinds that start at once under a strategy without records, one is refused", arguments: 1...12)
     func twoKinds(seed: Int) {
         let cluster = HubCluster(seed: UInt64(seed))
         cluster.settings.distribution = FirstMember()

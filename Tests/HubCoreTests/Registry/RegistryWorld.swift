@@ -204,7 +204,8 @@ extension RegistryWorld {
         var steps = Int.max
         while let slot = registry.nextSlot(from: &index, steps: &steps) {
             var facts: [String] = []
-            if let desiredEntry = registry.desiredEntry(of: slot), tombstones || desiredEntry.isRunning {
+            if var desiredEntry = registry.desiredEntry(of: slot), tombstones || desiredEntry.isRunning {
+                desiredEntry.past = .init()  // A node may know more of that than the entry's writer did.
                 facts.append("\(desiredEntry)")
             }
             for copy in registry.copies(of: slot) { facts.append("\(copy.node) \(copy.copy)") }
