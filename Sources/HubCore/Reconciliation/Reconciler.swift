@@ -107,14 +107,16 @@ package enum Reconciler {
         if child.awaitsCount, duplicates.contains(where: { $0.copy.version == 0 }) { return .nothing }
         let own = RankedCopy(node: child.node, epoch: epoch, version: version)
         var highest = met
+        let given = committed(child).flatMap { $0.hasState || child.isGranted ? nil : $0.epoch }
         // Two duplicates may both have moved here without a state, and only one instance began. The source of the move
         // with the higher epoch waits until the child runs under that epoch or a later one.
-        if !child.isGranted, let given = committed(child), !given.hasState, given.epoch > epoch {
-            highest = max(highest, given.epoch)
-        }
+        if let given, given > epoch { highest = max(highest, given) }
         for duplicate in duplicates {
             let other = RankedCopy(node: duplicate.node, epoch: duplicate.copy.epoch, version: duplicate.copy.version)
             guard CopyRule.survivor(of: own, other) == own else {
+                // The entry of the move would start the child here again. So stay until the survivor has seen this
+                // instance, and has taken an epoch above that of the move.
+                if given != nil, child.awaitsCount { return .nothing }
                 return .end(.superseded(Route(node: duplicate.node, epoch: duplicate.copy.epoch)))
             }
             highest = max(highest, duplicate.copy.epoch)

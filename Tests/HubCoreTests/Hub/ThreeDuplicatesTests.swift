@@ -40,7 +40,10 @@ struct ThreeDuplicatesTests {
         cluster.run(.seconds(2))
 
         for instance in cluster.lingering { cluster.post(.instanceEnded(instance, .stopped), to: "c") }
-        let startsTooOften = cluster.run(.seconds(10)) { cluster["a"].activated.count > 20 }
-        withKnownIssue("the source's entry of the move makes the target begin again") { #expect(!startsTooOften) }
+        let before = cluster["a"].activated.count
+        cluster.run(.seconds(10)) { cluster["a"].activated.count > 20 }
+        #expect(cluster["a"].activated.count <= before + 2, "once for the move from c, and once for that from b")
+        #expect(cluster.runsOnceEverywhere(["x"]))
+        #expect(cluster.faults.isEmpty)
     }
 }
