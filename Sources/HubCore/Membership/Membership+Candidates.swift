@@ -93,6 +93,8 @@ extension Membership {
         guard var entry = table[name], case .candidate = entry.stage, entry.statement.version > 0 else { return }
         entry.stage = .alive
         entry.witnesses = []
+        // The node has just answered, so an earlier connection did not end by its exit.
+        if entry.lastEnd?.isHard == true { entry.lastEnd = nil }
         noteReturn(&entry)
         table[name] = entry
         ring.insert(name)
@@ -153,6 +155,8 @@ extension Membership {
             send(.news, [endingUpdate], to: name)
             return
         }
+        // The peer may admit this node before this node admits it.
+        defer { announceLeaveTo(name) }
         guard let former else {
             makeCandidate(.unheard(memberID, address: address), nil)
             see(memberID, at: address, isDialed: isDialed)

@@ -7,7 +7,7 @@
 struct Leave: Equatable {
     let number: UInt64
     let until: Instant
-    /// When the members without a connection have heard of the leave from others.
+    /// When the nodes without a connection have heard of the leave from others.
     let gossipedAt: Instant
     var nextTry: Instant
     var waiting: [NodeName]
@@ -25,9 +25,8 @@ extension Membership {
         case .idle: finishLeaving()
         case .joining, .serving, .unsure:
             if !own.isDraining { updateStatement { $0.isDraining = true } }
-            // A candidate may have admitted this node already.
-            let known = (0..<ring.count).map { ring[$0] } + candidates.filter { table[$0]?.isCandidate == true }
-            let others = known.filter { table[$0]?.isLinked == true || table[$0]?.isPresent == true }
+            // A candidate may have admitted this node already, even without a connection.
+            let others = (0..<ring.count).map { ring[$0] } + candidates.filter { table[$0]?.isCandidate == true }
             phase = .leaving(
                 Leave(
                     number: nextNumber(), until: now.advanced(by: settings.leaveTime),
@@ -47,7 +46,7 @@ extension Membership {
         let awaitsGossip = now < leave.gossipedAt && (0..<ring.count).contains { table[ring[$0]]?.isLinked == true }
         leave.waiting.removeAll { name in
             guard let entry = table[name], !entry.isGone else { return true }
-            return !entry.isLinked && !(awaitsGossip && entry.isPresent)
+            return !entry.isLinked && !awaitsGossip
         }
         guard !leave.waiting.isEmpty, now < leave.until else { return finishLeaving() }
         if leave.nextTry <= now {
@@ -59,11 +58,12 @@ extension Membership {
         phase = .leaving(leave)
     }
 
+    /// Tells a node that has connected or was admitted during the leave, and waits for it as for the others.
     mutating func announceLeaveTo(_ name: NodeName) {
         guard case .leaving(var leave) = phase, !leave.waiting.contains(name) else { return }
         leave.waiting.append(name)
-        leave.nextTry = now
         phase = .leaving(leave)
+        if table[name]?.isLinked == true { send(.leaving(number: leave.number), to: name) }
     }
 
     mutating func noted(_ number: UInt64, by name: NodeName) {

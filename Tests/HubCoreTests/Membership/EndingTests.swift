@@ -476,6 +476,47 @@ import Testing
         #expect(leaving(stage) == ["a", "b"])
     }
 
+    @Test("a leaving node tells a peer that connects, even if the last member acknowledges before it has met that peer")
+    func lateCandidateIsTold() {
+        var stage = Stage(peers: ["a"])
+        stage.answering = []
+        stage.act { $0.leave(at: $1) }
+        stage.act { $0.linkUp("b", Incarnation(rawValue: 77), nil, at: $1) }
+        #expect(leaving(stage) == ["a", "b"])
+        for (message, _) in stage.sent {
+            if case .leaving(let number) = message.body { stage.say(.noted(number: number), from: "a") }
+        }
+        #expect(stage.membership.status == .leaving)
+        stage.pass(.seconds(2))
+        #expect(stage.membership.status == .left)
+    }
+
+    @Test("a leaving node gives gossip time to reach a node that it has only heard of")
+    func unconnectedCandidate() {
+        var stage = Stage(peers: ["a"])
+        stage.update(.alive(Stage.statement("b", 77)), from: "a")
+        stage.act { $0.leave(at: $1) }
+        #expect(stage.membership.status == .leaving)
+        stage.pass(.milliseconds(400))
+        #expect(stage.membership.status == .left)
+    }
+
+    @Test("a connection that ended before a member was admitted is no evidence of its exit")
+    func endBeforeAdmission() {
+        var stage = Stage(peers: ["a", "c"])
+        let old = Stage.statement("b", 77)
+        stage.update(.alive(old), from: "a")
+        stage.act { $0.linkUp("b", old.memberID.incarnation, old.address, at: $1) }
+        stage.act { $0.linkDown("b", old.memberID.incarnation, .closed, at: $1) }
+        stage.reachable = [old.memberID]
+        stage.pass(.seconds(1))
+        #expect(stage.entry("b")?.isPresent == true)
+        stage.reachable = []
+        stage.act { $0.linkUp("b", Incarnation(rawValue: 78), old.address, at: $1) }
+        stage.update(.left(old.memberID), from: "a")
+        #expect(stage.notes.contains(.wentAway("b", old.memberID.incarnation)))
+    }
+
     private func leaving(_ stage: Stage) -> [NodeName] {
         stage.sent.compactMap { if case .leaving = $0.message.body { $0.to } else { nil } }
     }
