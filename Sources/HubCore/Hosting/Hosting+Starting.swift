@@ -114,7 +114,8 @@ extension Hosting {
         if hub.candidates.places { child.nodes = hub.registry.placedOn(slot).withoutRepeat }
         let stop = hosted.arriving == nil ? hub.stops[child.id] : nil
         // Saving a stop runs none of the child's code, so a stand-in serves for a kind that this node does not know.
-        if stop != nil, hub.settings.kinds?.contains(child.kind) == false {
+        if stop != nil, hub.settings.kinds?.contains(child.kind) == false || hub.candidates.lacks(child.kind, hub.node)
+        {
             let idle = child.idle
             child = Child(id: child.id, kind: .standIn)
             child.idle = idle

@@ -546,7 +546,8 @@ final class HubCluster {
             if order.isUnacknowledged { node.unacknowledged.insert(instance.child) }
             arguments[instance] = order.child.arguments
             if order.isStateOnly { node.husks.insert(instance) }
-            if order.finishesStop {
+            let kind = order.child.kind.rawValue
+            if order.finishesStop, !kind.hasPrefix("only-") || kind.hasSuffix(node.name.rawValue) {
                 node.savingStops.append(instance)
                 continue
             }

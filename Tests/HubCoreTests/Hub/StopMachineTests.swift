@@ -41,6 +41,29 @@ struct StopMachineTests {
         return (stop, host)
     }
 
+    @Test("a node that learns only from a failed start that it lacks a kind finishes a stop (L1)")
+    func lackedKind() throws {
+        var settings = cluster.settings
+        settings.kinds = nil
+        let cluster = HubClusterTests().cluster(3, settings)
+        cluster.view(of: ["a", "b", "c"], idle: ["b", "c"])
+        var child = Child(id: "x", kind: "only-a")
+        child.restart = .temporary
+        cluster.start([child], on: "a")
+        cluster.run(.seconds(2))
+        try #require(cluster.hosts(of: "x") == ["a"])
+        cluster.kill("a")
+        cluster.view(of: ["b", "c"])
+        cluster.run(.seconds(30))
+        for node in cluster.live {
+            for instance in node.savingStops {
+                cluster.post(.stopEnded(instance, .stopped, isFinished: true), to: node.name)
+            }
+        }
+        cluster.run(.seconds(2))
+        #expect(cluster.areGone(["x"]))
+    }
+
     @Test("the tombstone follows the saved stop, erases only its epoch, and a later start waits for it")
     func order() throws {
         let (stop, host) = try startAndStop()
