@@ -87,7 +87,9 @@ extension HubMachine {
         case .nothing: hosting.resume(slot, &hub)
         case .begin(let cause, let epoch):
             // The child may still run on its last host, or on a node that is no member here yet.
-            if cause == .failover, hub.registry.beginWaitForLastHost(of: slot) || hub.awaitsJoiningNode(with: slot) {
+            if cause == .failover,
+                hub.registry.awaitsUnseenHost(of: slot, at: hub.now) || hub.awaitsJoiningNode(with: slot)
+            {
                 return
             }
             if hub.drain != nil, hub.mustStopForDrain(owner: owner.node(of: slot, &hub)) { return }
@@ -107,7 +109,7 @@ extension HubMachine {
             // A stop cannot be undone, and the child may still run on the other side of a partition.
             if hub.isOnSmallerSide { return hub.lostMembers.hasPostponedStop = true }
             if let end = hub.endOfWaitForLost { return hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
-            hub.giveUp(slot, .abandoned, or: .abandoned)
+            if !hub.registry.awaitsUnseenHost(of: slot, at: hub.now) { hub.giveUp(slot, .abandoned, or: .abandoned) }
         }
     }
 

@@ -201,11 +201,9 @@ extension Registry {
     }
 
     /// Incrementally removes the copies of a hub boot that ended.
-    mutating func bury(_ slice: Int, budget: inout Int) {
+    mutating func bury(_ slice: Int, budget: inout Int, at now: Instant) {
         while budget > 0, let index = lastCopy(of: slice) {
-            let child = Slot(copies[index].child)
-            erase(copyAt: index)
-            touch(child)
+            bury(copyAt: index, at: now)
             budget -= 1
         }
         if lastCopy(of: slice) == nil { slices[slice].state = .free }

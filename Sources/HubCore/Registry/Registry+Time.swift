@@ -82,7 +82,7 @@ extension Registry {
     package mutating func work(_ budget: inout Int, at now: Instant, into actions: inout [RegistryAction]) {
         for slice in slices.indices where budget > 0 {
             // Remove the rows of a hub that is gone, and those that a transfer of the whole slice has made stale.
-            if slices[slice].state == .lost { bury(slice, budget: &budget) }
+            if slices[slice].state == .lost { bury(slice, budget: &budget, at: now) }
             if slices[slice].resync?.isClosing == true { close(slice, budget: &budget, at: now, into: &actions) }
         }
         collect(at: now, budget: &budget, into: &actions)

@@ -8,7 +8,7 @@ internal import DequeModule
 // the removal. In between, the child has a *vacancy*: it should run, and seems to run nowhere. So a node that would
 // take the child over waits briefly for the tombstone, and then compares registries with the last host. The wait ends
 // after `Limits.vacancyTime`. If the child had been moved, the wait for the move's target lasts as long as the target
-// is a member.
+// is a member, even if the source has gone.
 
 /// A child whose host is still a member but removed its copy, with no known successor.
 struct Vacancy: Equatable, Sendable {
@@ -46,6 +46,31 @@ extension Registry {
         desiredEntries[slot.index].isVacated = true
         vacancies.append(
             Vacancy(child: reference(to: slot), host: host, isGiven: isGiven, after: nextRoundNumber(), since: now))
+    }
+
+    /// Takes a copy out of a lost slice. If it records a move, the target is still the child's last host.
+    mutating func bury(copyAt index: UInt32, at now: Instant) {
+        let slot = Slot(copies[index].child)
+        let target = copies[index].status == .moved ? copy(index).route(on: node)?.node : nil
+        erase(copyAt: index)
+        touch(slot)
+        guard let target, desired(of: slot) == .running, !copies(of: slot).contains(where: \.copy.status.hostsChild),
+            let host = peers.first(where: { $0.isMember && $0.name == target })
+        else { return }
+        addVacancy(slot, host: host.incarnation, isGiven: true, at: now)
+    }
+
+    /// Returns whether a member may run the child although it has no copy here, and if so asks that member.
+    package mutating func awaitsUnseenHost(of slot: Slot, at now: Instant) -> Bool {
+        // Lost slices are emptied in the background, which may not have reached this child.
+        var row = desiredEntries[slot.index].firstCopy
+        while row != .none {
+            let index = row
+            row = copies[index].nextOfChild
+            let isLost = slices[Int(copies[index].slice)].state == .lost
+            if isLost, copies[index].status == .moved { bury(copyAt: index, at: now) }
+        }
+        return beginWaitForLastHost(of: slot)
     }
 
     /// Schedules an exchange with the child's last host, if the child has an unresolved vacancy.

@@ -26,7 +26,8 @@ struct VacancyTests {
 
     private func waits(_ child: ChildID, in world: inout RegistryWorld) -> Bool {
         guard let slot = world.slot(child, on: 1) else { return false }
-        return world.nodes[1].beginWaitForLastHost(of: slot)
+        let now = world.now
+        return world.nodes[1].awaitsUnseenHost(of: slot, at: now)
     }
 
     private func questions(_ world: RegistryWorld) -> Int {
@@ -85,8 +86,12 @@ struct VacancyTests {
         #expect(!waits("b", in: &world))
     }
 
-    @Test("a child that was moved to a member is awaited for as long as that member cannot be heard")
-    func moved() {
+    enum SourceEnd: CaseIterable { case forgetsMove, leaves, leavesWithRowsLeft }
+
+    @Test(
+        "a child that was moved to a member is awaited for as long as that member cannot be heard (S3)",
+        arguments: SourceEnd.allCases)
+    func moved(end: SourceEnd) {
         var world = RegistryWorld(3, settings: RegistrySettings())
         world.meet()
         world.run(for: .seconds(2))
@@ -100,12 +105,20 @@ struct VacancyTests {
             registry.set(HubCore.Copy(epoch: epoch, status: .moved(to: target, registry.mintEpoch(at: now))), of: slot)
         }
         world.run(for: .seconds(1))
-        letGo("a", in: &world)
+        let (rest, now) = (world.view([1, 2], of: 1, version: 2), world.now)
+        var unperformed: [RegistryAction] = []
+        switch end {
+        case .forgetsMove: letGo("a", in: &world)
+        case .leaves: world.act(1) { $0.viewChanged(rest, at: $1, into: &$2) }
+        case .leavesWithRowsLeft:
+            world.nodes[1].viewChanged(rest, at: now, into: &unperformed)
+            #expect(waits("a", in: &world))
+        }
         for _ in 0..<3 {
             world.run(for: Limits.vacancyTime)
             #expect(waits("a", in: &world))
         }
-        let view = world.view([0, 1], of: 1, version: 2)
+        let view = world.view(end == .forgetsMove ? [0, 1] : [1], of: 1, version: 3)
         world.act(1) { $0.viewChanged(view, at: $1, into: &$2) }
         #expect(!waits("a", in: &world))
     }
