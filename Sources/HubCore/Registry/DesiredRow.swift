@@ -22,6 +22,8 @@ struct DesiredRow: Equatable, Sendable {
     var isWithheld = false
     /// Whether the child may have a ``Vacancy``: its host removed its copy, and no successor is known.
     var isVacated = false
+    /// Whether a peer's start of the child has arrived, and no copy since.
+    var awaitsFirstCopy = false
     /// Whether the entry is waiting to be persisted.
     var isUnrecorded = false
     /// Whether the arguments have changed since this node made its instance or its standby.

@@ -61,6 +61,7 @@ extension Registry {
             index = copies.insert(
                 CopyRow(child: slot.index, nextOfChild: desiredEntries[slot.index].firstCopy, slice: slice))
             desiredEntries[slot.index].firstCopy = index
+            desiredEntries[slot.index].awaitsFirstCopy = false
             slices[Int(slice)].count += 1
         }
         copies[index].number = number

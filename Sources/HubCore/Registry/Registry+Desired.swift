@@ -88,10 +88,12 @@ extension Registry {
             return .refused
         }
         if overrideIfForOtherInstance(slot, despite: desiredEntry, at: now, into: &actions) { return .older(slot) }
+        let isNewStart = desired(of: slot) != .running || since(of: slot) != desiredEntry.since
         guard write(desiredEntry, to: slot, position: 0, at: now) else {
             free(slot)
             return .refused
         }
+        if isNewStart { desiredEntries[slot.index].awaitsFirstCopy = desiredEntry.isRunning }
         touch(slot)
         return .newer(slot)
     }
@@ -368,7 +370,8 @@ extension Registry {
             tags.remove(chain: extra.tags)
         }
         desiredEntries[slot.index] = DesiredRow(
-            firstCopy: row.firstCopy, kind: row.kind, pins: row.pins, isDirty: row.isDirty, isVacated: row.isVacated)
+            firstCopy: row.firstCopy, kind: row.kind, pins: row.pins, isDirty: row.isDirty, isVacated: row.isVacated,
+            awaitsFirstCopy: row.awaitsFirstCopy)
     }
 
     /// Adds the entry to the digests or removes it. With XOR, both are the same operation.

@@ -9,6 +9,8 @@ internal import DequeModule
 // take the child over waits briefly for the tombstone, and then compares registries with the last host. The wait ends
 // after `Limits.vacancyTime`. If the child had been moved, the wait for the move's target lasts as long as the target
 // is a member, even if the source has gone.
+//
+// A start's entry can also arrive before the first copy. The member that wrote the entry then counts as the last host.
 
 /// A child whose host is still a member but removed its copy, with no known successor.
 struct Vacancy: Equatable, Sendable {
@@ -69,6 +71,11 @@ extension Registry {
             row = copies[index].nextOfChild
             let isLost = slices[Int(copies[index].slice)].state == .lost
             if isLost, copies[index].status == .moved { bury(copyAt: index, at: now) }
+        }
+        if exchange(&desiredEntries[slot.index].awaitsFirstCopy, with: false),
+            let writer = peer(stamp(of: slot).incarnation), peers[writer].isMember
+        {
+            addVacancy(slot, host: peers[writer].incarnation, isGiven: false, at: now)
         }
         return beginWaitForLastHost(of: slot)
     }

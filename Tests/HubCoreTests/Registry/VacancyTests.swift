@@ -86,6 +86,20 @@ struct VacancyTests {
         #expect(!waits("b", in: &world))
     }
 
+    @Test("a start that has arrived without a copy is awaited until its writer has answered (S3)")
+    func unreported() {
+        var world = pair([])
+        world.start("a", on: 0, isStarting: false)
+        world.run(for: .seconds(1))
+        world.cuts = [[0, 1]]
+        #expect(waits("a", in: &world))
+        world.run(for: .seconds(1))
+        #expect(waits("a", in: &world))
+        world.cuts = []
+        world.run(for: .seconds(5))
+        #expect(!waits("a", in: &world))
+    }
+
     enum SourceEnd: CaseIterable { case forgetsMove, leaves, leavesWithRowsLeft }
 
     @Test(
