@@ -41,6 +41,7 @@ package struct Campaign: Sendable {
         }
         if !hasHubs {
             plan.conditions.hubs = HubConditions()
+            plan.requests = []
             plan.settings.append("hubs 0")
         }
         return plan

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Reduces a failing plan to the fewest faults that still break the same rule.
+/// Reduces a failing plan to the fewest faults and requests that still break the same rule.
 ///
 /// Follows Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input* (2002): removes ever smaller
 /// parts of the list, then tries to end the run sooner.
@@ -17,26 +17,39 @@ package struct Shrinker {
     }
 
     package mutating func shrink(runsAtMost limit: Int = 2_000) -> Plan {
-        var pieces = 2
-        while !best.faults.isEmpty, runs < limit {
-            let size = max(1, best.faults.count / pieces)
-            if leaveOut(size, limit) {
-                pieces = max(2, pieces - 1)
-            } else if size == 1 {
-                break
-            } else {
-                pieces = min(best.faults.count, pieces * 2)
-            }
-        }
+        // Without some of the requests, a fault may no longer be needed.
+        reduce(\.faults, limit)
+        if reduce(\.requests, limit) { reduce(\.faults, limit) }
         shorten(limit)
         return best
     }
 
-    /// Tries the plan without each run of `size` faults, and returns whether one such plan still fails.
-    private mutating func leaveOut(_ size: Int, _ limit: Int) -> Bool {
-        for start in stride(from: 0, to: best.faults.count, by: size) where runs < limit {
+    /// Returns whether the list has become shorter.
+    @discardableResult
+    private mutating func reduce<Element>(_ list: WritableKeyPath<Plan, [Element]>, _ limit: Int) -> Bool {
+        let count = best[keyPath: list].count
+        var pieces = 2
+        while !best[keyPath: list].isEmpty, runs < limit {
+            let size = max(1, best[keyPath: list].count / pieces)
+            if leaveOut(size, of: list, limit) {
+                pieces = max(2, pieces - 1)
+            } else if size == 1 {
+                break
+            } else {
+                pieces = min(best[keyPath: list].count, pieces * 2)
+            }
+        }
+        return best[keyPath: list].count < count
+    }
+
+    /// Tries the plan without each run of `size` elements, and returns whether one such plan still fails.
+    private mutating func leaveOut<Element>(_ size: Int, of list: WritableKeyPath<Plan, [Element]>, _ limit: Int)
+        -> Bool
+    {
+        let count = best[keyPath: list].count
+        for start in stride(from: 0, to: count, by: size) where runs < limit {
             var plan = best
-            plan.faults.removeSubrange(start..<min(start + size, plan.faults.count))
+            plan[keyPath: list].removeSubrange(start..<min(start + size, count))
             if take(plan) { return true }
         }
         return false
@@ -47,7 +60,8 @@ package struct Shrinker {
         for seconds in [5, 10, 15, 20, 30, 45] as [Int64] where runs < limit {
             var plan = best
             plan.duration = .seconds(seconds)
-            guard plan.duration < best.duration, plan.faults.allSatisfy({ $0.time < plan.duration }) else { continue }
+            let times = plan.faults.map(\.time) + plan.requests.map(\.time)
+            guard plan.duration < best.duration, times.allSatisfy({ $0 < plan.duration }) else { continue }
             if take(plan) { return }
         }
     }

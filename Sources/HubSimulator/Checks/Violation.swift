@@ -77,6 +77,8 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case hooks
         /// Every child of an operation is answered once, and the operation ends by its deadline.
         case operations
+        /// An operation gets an answer that some order of the operations explains.
+        case answer
         /// A rolled-back start leaves nothing.
         case rollback
         /// L1: after faults end, every desired child runs exactly once and all registries agree.

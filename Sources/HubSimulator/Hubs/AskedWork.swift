@@ -175,7 +175,7 @@ extension HostedHub {
     func start(_ children: [Child], _ options: StartOptions) {
         var options = options
         options.mayBeAsleep = copying.store != .none && world.plan.conditions.hubs.idle != nil
-        let number = ask(.start(options), children.map(\.id), Time(options.deadline))
+        let number = ask(.start(options), children.map(\.id), Time(options.deadline), starting: children)
         // A kept child may have been started by another caller as one that stops itself.
         let mayBeKept = options.existing != .refuse
         operations[number]?.isFleeting = Set(
@@ -212,11 +212,14 @@ extension HostedHub {
     /// Revives a child that has given up, as its operator would.
     func restart(_ id: ChildID) {
         guard !world.isClosing, !isLeaving, failedHosts[id]?.stage == .gaveUp else { return }
-        let number = ask(.restart, [id], Time(Limits.callDeadline))
+        restart(id, isFresh: lastOperation % 2 == 1, deadline: Limits.callDeadline)
+    }
+
+    func restart(_ id: ChildID, isFresh: Bool, deadline: Duration) {
+        let number = ask(.restart, [id], Time(deadline))
         operations[number]?.isFleeting = [id]
-        let isFresh = number % 2 == 0
         if isFresh { world.freshlyRestarted.insert(id) }
-        post(.restartAsked(OperationID(number), id, isFresh: isFresh, deadline: Limits.callDeadline))
+        post(.restartAsked(OperationID(number), id, isFresh: isFresh, deadline: deadline))
     }
 
     func pinTemporarily(_ id: ChildID, to target: NodeName?) {
@@ -225,7 +228,8 @@ extension HostedHub {
     }
 
     /// Records a new operation with the checkers, schedules the check of its deadline, and returns its number.
-    private func ask(_ sort: AskedWork.Sort, _ children: [ChildID], _ deadline: Time) -> UInt64 {
+    private func ask(_ sort: AskedWork.Sort, _ children: [ChildID], _ deadline: Time, starting: [Child] = []) -> UInt64
+    {
         lastOperation += 1
         let overdueAt = now.advanced(by: .nanoseconds(deadline) + Limits.operationGrace)
         var work = AskedWork(
@@ -233,6 +237,13 @@ extension HostedHub {
             askedAt: world.now, deadline: deadline, overdueAt: overdueAt, isAlone: false)
         work.bootNumbers = memberIncarnations()
         world.desiredEntries.asked(&work, of: self)
+        if let recorder = world.recorder {
+            work.isAlone = false
+            for id in children {
+                let verb = History.Verb(sort, starting.first { $0.id == id })
+                recorder.asked(verb, id, as: lastOperation, within: deadline, on: self)
+            }
+        }
         operations[lastOperation] = work
         later(.overdue(lastOperation), after: deadline + Time(Limits.operationGrace))
         return lastOperation
@@ -259,6 +270,7 @@ extension HostedHub {
             }
             if let goOn = work.goOn { later(.resumes { goOn($0, answer.outcome) }, after: 0) }
             if answer.outcome == .failed(.unknown) { world.stops.checkUnknown(work.key, on: self) }
+            world.recorder?.answered(number, History.Answer(answer.outcome), for: answer.child, on: self)
             checkRead(answer, work)
             checkUnread(answer, work)
             world.desiredEntries.answered(answer, work, self, registries)
@@ -351,6 +363,7 @@ extension HostedHub {
         }
         world.operationsEnded += 1
         world.stops.ended(work.key, at: world.now)
+        for child in work.children { world.recorder?.answered(number, .refused, for: child, on: self) }
         world.desiredEntries.finished(work, isRolledBack: false, self)
         if let goOn = work.goOn { later(.resumes { goOn($0, .failed(.deadlinePassed(accepted: false))) }, after: 0) }
     }

@@ -172,7 +172,7 @@ struct CallChecker {
     }
 
     /// Returns all increments that these states were built from, including merged ones.
-    private func origins(of states: [State]) -> Set<State> {
+    func origins(of states: [State]) -> Set<State> {
         var kept = Set<State>()
         var open = states
         while let next = open.popLast() {
@@ -254,7 +254,7 @@ struct CallChecker {
                 continue
             }
             let call = increments[mine].call
-            if mine > old.loses, calls[call].end == .answered { return call }
+            if mine > old.loses, call >= 0, calls[call].end == .answered { return call }
             mine = increments[mine].before
         }
         return nil

@@ -73,6 +73,7 @@ extension HostedHub {
         instances[number] = SimulatedInstance(order, systemState: makeSystemState(for: order.child, under: order.epoch))
         instances[number]?.isUntouched = world.isRecommended && !id.child.isSystem
         places[id] = number
+        if !order.isStateOnly, !order.finishesStop { world.recorder?.began(order.child, as: number, on: self) }
         post(.initializing(within: order.deadline), to: number)
         guard behaviour.canRun(on: seat) else {
             return later(.instance(number, .startFailed(.unknownKind)), after: 20_000)

@@ -101,6 +101,7 @@ extension HostedHub {
                 complain(.contract, "\(child) leaves a call")
             }
             instances[number] = nil
+            world.recorder?.change(number, on: self) { $0.ended = world.now }
             if places[instance.id] == number { places[instance.id] = nil }
         case .runTurns(let turns): begin(turns, number)
         case .refuse(let turns, let refusal):
@@ -131,7 +132,8 @@ extension HostedHub {
             ask(.recovery(number, id)) { .recoveryAsked($0, start.activating(instance.order.child)) }
         case .begin(.terminate, let id): later(.instance(number, .done(id)), after: time(of: instance))
         case .begin(let work, let id): later(.works(number, work, id), after: chance.within(0...100_000))
-        case .setTimer(nil), .warn, .hide, .startBody, .releaseOwnStop, .changedOutsideTurn, .cancelTaking: break
+        case .startBody: world.recorder?.change(number, on: self) { $0.ran = $0.ran ?? world.now }
+        case .setTimer(nil), .warn, .hide, .releaseOwnStop, .changedOutsideTurn, .cancelTaking: break
         }
     }
 
@@ -201,6 +203,7 @@ extension HostedHub {
         guard let instance = instances[number], open[instance.id.child] == number else { return }
         if reason != .normal, instance.life.body != .runs { return later(.ends(number, reason), after: .seconds(1)) }
         if reason == .normal || !instance.behaviour.handsOver { world.calls.beginsAnew(instance.id.child, on: self) }
+        if reason != .normal { world.recorder?.change(number, on: self) { $0.hasFailed = true } }
         if case .failed(let why) = reason { post(.bodyEnded(failure: why), to: number) } else { askToStop(number) }
     }
 
@@ -210,6 +213,7 @@ extension HostedHub {
         guard let instance = instances[number] else { return }
         switch work {
         case .takeState where instance.checker.isSealed && !instance.checker.isStopping && chance.below(20) == 0:
+            world.recorder?.change(number, on: self) { $0.hasWithheldState = true }
             post(.stateTaken(id, .failure(.noState("it threw"))), to: number)
         case .takeState:
             guard let state = takeState(of: number) else { break }

@@ -124,6 +124,7 @@ extension HostedHub {
     }
 
     func heard(_ watch: OpenWatch, _ reason: ProcessEnd.Reason) {
+        world.recorder?.fired(watch, on: self)
         let watcher = instances.first { $0.value.systemState?.writer.scheduler.producer == watch.id.producer }
         guard let number = watcher?.key else { return }
         change(schedulerOf: number) { $0.heard(watch, reason) }

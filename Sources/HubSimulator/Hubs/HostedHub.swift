@@ -144,7 +144,7 @@ final class HostedHub: MachineHolder {
         // As with `clockTolerance = nil`. These worlds show that no state depends on a clock.
         if world.hasJumps { settings.fitness?.clockTolerance = nil }
         // Production hubs know their kinds, but a missing kind may also surface only at start.
-        if world.plan.seed % 2 == 1, !world.isRecommended { settings.kinds = nil }
+        if world.plan.seed % 2 == 1, !world.isRecommended, world.recorder == nil { settings.kinds = nil }
         world.meddler?.change(&settings)
         world.meddler?.change(&copying)
         self.settings = settings

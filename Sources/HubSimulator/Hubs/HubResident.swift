@@ -129,7 +129,7 @@ extension HubResident {
         case .request(let number):
             // An idle hub's clock is stale.
             for hub in hubs { hub.now = max(hub.now, now) }
-            world.request(number, of: hubs)
+            hubs.first?.perform(world.plan.requests[number])
         case .step(let step):
             for hub in hubs { hub.now = max(hub.now, now) }
             hubs.first?.play(step)

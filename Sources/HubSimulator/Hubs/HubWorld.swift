@@ -57,6 +57,8 @@ final class HubWorld {
     @exclusivity(unchecked) var granted: [HubChild: Epoch] = [:]
     @exclusivity(unchecked) var epochs = EpochChecker()
     @exclusivity(unchecked) var desiredEntries = DesiredChecker()
+    /// `nil` unless the ``SupervisionModel`` judges the run.
+    let recorder: HistoryRecorder?
     @exclusivity(unchecked) var stores = SimulatedStores()
     @exclusivity(unchecked) var calls = CallChecker()
     @exclusivity(unchecked) var once = OnceChecker()
@@ -115,7 +117,8 @@ final class HubWorld {
         hasJumps = isSomeClockSet || plan.conditions.wallSpread > 50
         areChildrenKept =
             plan.profile == .moves || plan.profile?.keepsState == true
-            || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end })
+            || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end } && plan.profile != .supervision)
+        recorder = plan.profile == .supervision ? HistoryRecorder(plan.conditions.hubs) : nil
         isRecommended = plan.profile?.isProduction == true
         hasStops = plan.conditions.hubs.hasStops
         losesNothing = plan.profile?.keepsState == true && (plan.nodes > 2 || plan.conditions.hubs.store == .shared)
@@ -230,6 +233,7 @@ final class HubWorld {
     /// Picks a child to call; it may have been stopped.
     func someChild(of id: HubID, _ chance: inout SeededGenerator) -> ChildID? {
         let conditions = plan.conditions.hubs
+        if plan.profile == .supervision { return ChildID(chance.pick(SupervisionMaker.ids).id) }
         if !plan.requests.isEmpty {
             let request = chance.pick(plan.requests)
             return ChildID(chance.pick(request.children))
@@ -305,6 +309,7 @@ final class HubWorld {
         }
         for (_, call) in hub.calls.sorted(by: { $0.key < $1.key }) { calls.end(call.number, .forgotten, on: hub) }
         calls.died(hub)
+        recorder?.ended(hub)
         remains.removeAll { $0.at + .seconds(15) < now }
         let registry = HubRegistry(
             bootNumber: hub.bootNumber, isLiving: false, members: 0, holder: HubRemains(hub.machine))
@@ -326,30 +331,6 @@ final class HubWorld {
             all.append(remains[index].registry)
         }
         return all
-    }
-
-    /// Issues a scenario's request to the node's first hub.
-    func request(_ number: Int, of hubs: [HostedHub]) {
-        guard let hub = hubs.first else { return }
-        let request = plan.requests[number]
-        let ids = request.children.map { ChildID($0) }
-        let deadline = Duration.nanoseconds(request.deadline)
-        switch request.asks {
-        case .launch(let kind):
-            var children = ids.map { Child(id: $0, kind: ProcessKind(kind)) }
-            for index in children.indices where request.requiresLabel { children[index].requires = HubConditions.label }
-            hub.start(children, StartOptions(deadline: deadline))
-        case .end: hub.stop(ids, StopOptions(deadline: deadline))
-        case .update(let value):
-            let children = ids.compactMap { id -> Child? in
-                guard case .desired(let kind, _, _, _)? = hub.rows[id] else { return nil }
-                return Child(id: id, kind: kind, arguments: SimulatedInstance.arguments(ofUpdate: value))
-            }
-            hub.start(children, StartOptions(deadline: deadline, existing: .update))
-        case .rebalance: hub.rebalance(deadline: deadline)
-        case .retag:
-            for id in ids { hub.change(id, metadata: [:], tags: ["retagged"], deadline: deadline) }
-        }
     }
 
     // MARK: - Reporting

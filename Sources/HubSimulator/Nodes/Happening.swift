@@ -35,6 +35,8 @@ enum Happening {
     case hubsSettled(UInt64)
     /// No timer, send or expiry may be overdue.
     case audit
+    /// The registries are read for the history.
+    case looks
 
     enum Over {
         case pause(Int)

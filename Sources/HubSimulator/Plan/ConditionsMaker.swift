@@ -50,6 +50,7 @@ enum ConditionsMaker {
         var chance = Chance.conditions.stream(of: seed)
         var conditions = Conditions()
         drawNetwork(&conditions, &chance)
+        if profile == .supervision { return SupervisionMaker.conditions(on: conditions, of: seed, nodes: nodes) }
         if profile?.isProduction == true {
             conditions = RecommendedMaker.conditions(on: conditions, of: seed)
             if profile == .majority { conditions.hubs.setup.partition = .majority(initialSize: nodes) }

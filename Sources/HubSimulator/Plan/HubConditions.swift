@@ -74,7 +74,7 @@ package struct HubConditions: Hashable, Sendable {
     package var isHalfPubSub = false
     /// After how many failures the kinds that fail at once give up.
     package var giveUpAfter: Int?
-    /// The grace period of the kind `ok`, and the seats that have the ``label``. Only scenarios set them.
+    /// The grace period of the kind `ok`, and the seats that have the ``label``.
     package var lostNodeGrace = Duration.zero
     package var labelled: [Int] = []
 

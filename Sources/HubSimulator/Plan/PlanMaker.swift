@@ -70,7 +70,7 @@ package struct PlanMaker {
             case .defaults: [.isolation, .halves, .pause, .crashTogether, .coldStart, .leave, .dwindle, .dwindle]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
             case .overlaps, .recommended, .majority, .activities, .watches, .overload, .erasures, .releases,
-                .transactions, .transactionsInLoadSpikes, .upkeep, .differences, .trees:
+                .transactions, .transactionsInLoadSpikes, .upkeep, .differences, .trees, .supervision:
                 []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
@@ -87,6 +87,7 @@ package struct PlanMaker {
     // MARK: - Storms
 
     private mutating func draw() {
+        if plan.profile == .supervision { return plan = SupervisionMaker.complete(plan, chance) }
         if plan.profile == .overlaps { return plan.faults = OverlapMaker.faults(of: plan, chance) }
         if plan.profile?.isProduction == true { return plan.faults = RecommendedMaker.faults(of: plan, chance) }
         if plan.conditions.hubs.isOrderly { return drawDeploy() }

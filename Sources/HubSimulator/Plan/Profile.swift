@@ -76,6 +76,9 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// As `partitions`, `churn`, `lossy`, `pausing`, `quorums`, `moves`, `stores` or `splits`, without replicas. Callers
     /// also start, change, move and stop trees of processes.
     case trees
+    /// Overlapping operations of every sort on a few ids, with one fault at a time, on each sort of store. The
+    /// ``SupervisionModel`` judges them.
+    case supervision
 
     /// The profile that supplies the faults and checks for this seed. Some profiles only add features to another.
     func base(of seed: UInt64) -> Profile {
@@ -202,6 +205,11 @@ package struct Request: Hashable, Sendable {
     package var deadline: Time
     /// Whether the launched children may run only on the labelled nodes.
     package var requiresLabel = false
+    /// What else a launch asks for. The initializer refuses the arguments 0.
+    package var arguments: UInt8?
+    package var existing = History.Existing.refuse
+    package var parent: String?
+    package var tag: UInt8?
 
     package enum Asks: Hashable, Sendable {
         case launch(as: String)
@@ -212,6 +220,14 @@ package struct Request: Hashable, Sendable {
         case update(with: UInt8)
         /// Concerns all children, whichever it names.
         case rebalance
+        /// Sets the metadata and the tag to this number.
+        case change(with: UInt8)
+        /// Moves children to this seat.
+        case pin(to: Int)
+        case restart
+        case watch
+        /// The running instance throws from its body, stops itself, or defers moves for two seconds.
+        case fail, quit, deferMoves
     }
 
     package init(_ time: Time, on seat: Int, _ children: [String], _ asks: Asks, deadline: Time = .seconds(10)) {
@@ -226,12 +242,24 @@ package struct Request: Hashable, Sendable {
     package var words: String {
         let (verb, kind) =
             switch asks {
-            case .launch(let kind): ("launch", " as \(kind)" + (requiresLabel ? " requiring label" : ""))
+            case .launch(let kind): ("launch", " as \(kind)" + launchWords)
             case .end: ("end", "")
             case .rebalance: ("rebalance", "")
             case .retag: ("retag", "")
             case .update(let value): ("update", " with \(value)")
+            case .change(let value): ("change", " with \(value)")
+            case .pin(let target): ("pin", " to \(Plan.name(target))")
+            case .restart, .watch, .fail, .quit: ("\(asks)", "")
+            case .deferMoves: ("defer", "")
             }
         return "\(verb) \(children.joined(separator: ",")) on \(Plan.name(seat))\(kind) within \(Plan.span(deadline))"
+    }
+
+    private var launchWords: String {
+        let words: [String?] = [
+            arguments.map { " with \($0)" }, existing == .refuse ? nil : " existing \(existing)",
+            parent.map { " under \($0)" }, tag.map { " tagged \($0)" }, requiresLabel ? " requiring label" : nil,
+        ]
+        return words.compactMap(\.self).joined()
     }
 }

@@ -58,8 +58,8 @@ struct ScenarioReader {
     private var distance: Time?
     private var hasGossip = false
     private var isBalanced = false
-    private var labelled: [Int] = []
-    private var grace: Time = 0
+    private var labelled: [Int]?
+    private var grace: Time?
     private var settings: [String] = []
 
     var finished: Plan {
@@ -88,8 +88,8 @@ struct ScenarioReader {
         if !requests.isEmpty { conditions.hubs = max(1, conditions.hubs) }
         if isAuthoritySlow { conditions.isAuthoritySlow = true }
         if isBalanced { conditions.setup.distribution = LoadBalancer() }
-        conditions.labelled = labelled
-        conditions.lostNodeGrace = .nanoseconds(grace)
+        if let labelled { conditions.labelled = labelled }
+        if let grace { conditions.lostNodeGrace = .nanoseconds(grace) }
         guard let tombstoneLifetime else { return }
         conditions.setup.stopRetention = .nanoseconds(tombstoneLifetime)
         conditions.setup.synchronization = .pubSub(interval: .seconds(1))
@@ -265,7 +265,7 @@ extension ScenarioReader {
         case (let names?, 3) where words[1] == "is" && words[2] == "gone": return .gone(try children(names))
         case (let names?, 2) where words[1] == "waits": return .waits(try children(names))
         case (let names?, 4) where words[1] == "has" && words[2] == "arguments":
-            return .updated(try children(names), with: UInt8(try number(words[3], in: 0...255)))
+            return .updated(try children(names), with: try byte(words[3]))
         case (let node?, 3) where words[1] == "hosts" && ["something", "nothing"].contains(words[2]):
             return .hosts(try seat(node), words[2] == "something")
         case (let node?, 3) where words[1] == "hosts":
@@ -291,6 +291,13 @@ extension ScenarioReader {
         case "retag": .retag
         case "rebalance": .rebalance
         case "update": .update(with: 1)
+        case "change": .change(with: 1)
+        case "pin": .pin(to: 0)
+        case "restart": .restart
+        case "watch": .watch
+        case "fail": .fail
+        case "quit": .quit
+        case "defer": .deferMoves
         default: nil
         }
     }
@@ -306,7 +313,14 @@ extension ScenarioReader {
             switch word {
             case "as" where isStart && Behaviour(rawValue: String(value)) != nil:
                 request.asks = .launch(as: String(value))
-            case "with" where words[0] == "update": request.asks = .update(with: UInt8(try number(value, in: 0...255)))
+            case "with" where words[0] == "update": request.asks = .update(with: try byte(value))
+            case "with" where words[0] == "change": request.asks = .change(with: try byte(value))
+            case "to" where words[0] == "pin": request.asks = .pin(to: try seat(value))
+            case "with" where isStart: request.arguments = try byte(value)
+            case "tagged" where isStart: request.tag = try byte(value)
+            case "under" where isStart: request.parent = String(value)
+            case "existing" where isStart && ["keep", "update"].contains(value):
+                request.existing = value == "keep" ? .keep : .update
             case "requiring" where isStart && value == "label": request.requiresLabel = true
             case "within": request.deadline = try span(value)
             default: throw Reason(text: "\(word) \(value) is nothing to ask for")
@@ -341,6 +355,8 @@ extension ScenarioReader {
         }
         return number
     }
+
+    private func byte(_ word: Substring) throws(Reason) -> UInt8 { UInt8(try number(word, in: 0...255)) }
 
     private func seat(_ word: Substring) throws(Reason) -> Int {
         guard let seat = Seats.seat(word) else { throw Reason(text: "\(word) is not a node") }

@@ -20,6 +20,7 @@ extension Plan {
     static func span(_ time: Time) -> String {
         if time % .seconds(1) == 0 { return "\(time / .seconds(1))s" }
         if time % .milliseconds(1) == 0 { return "\(time / .milliseconds(1))ms" }
+        if time % 100_000 == 0 { return "\(time / .milliseconds(1)).\(time / 100_000 % 10)ms" }
         return "\(time)ns"
     }
 }

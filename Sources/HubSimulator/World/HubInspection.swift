@@ -33,6 +33,8 @@ struct HubInspection {
 
     /// Whether the last operation on the child and its ancestors is old enough to have settled.
     private func isQuiet(_ child: ChildID) -> Bool {
+        // The requests of the model's workload reach a child through its parents, and do not pause before the end.
+        guard hubs.recorder == nil || hubs.isClosing else { return false }
         guard hubs.trees.parent(of: child).map(isQuiet) != false else { return false }
         guard let entry = hubs.desiredEntries[HubChild(hub: id, child: child)] else { return true }
         return entry.pending == 0 && entry.touched <= world.now - bounds.hubs
@@ -249,8 +251,8 @@ struct HubInspection {
         guard desiredEntry.behaviour.isSteady, !all.contains(where: \.isAuthorityLost) else { return }
         let canRun = takers.contains { desiredEntry.behaviour.canRun(on: $0.seat) }
         guard let host = hosts.first else {
-            if canRun { takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)") }
-            return
+            guard canRun, !hasRefusedArguments(child, on: takers[0]) else { return }
+            return takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)")
         }
         checkPlace(child, host.hub)
         checkState(child, host.hub)
@@ -260,6 +262,14 @@ struct HubInspection {
             host.hub.complain(.orphan, "\(child) runs on a node that drains (S11)")
         }
         checkRows(child, [Route(node: host.hub.name, epoch: host.epoch)])
+    }
+
+    /// Whether its initializer always throws. A start that has timed out before the first try stays in effect even so.
+    private func hasRefusedArguments(_ child: ChildID, on hub: HostedHub) -> Bool {
+        let arguments = hub.inspect { machine in
+            machine.registry.peek(child).flatMap(machine.registry.child(of:))?.arguments
+        }
+        return arguments == SimulatedInstance.arguments(ofUpdate: 0)
     }
 
     /// S3: the surviving state includes all acknowledged calls.

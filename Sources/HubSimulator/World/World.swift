@@ -83,6 +83,7 @@ package final class World {
         for index in plan.expectations.indices { queue.add(.expected(index), at: plan.expectations[index].time) }
         for index in plan.requests.indices { queue.add(.asked(index), at: plan.requests[index].time) }
         if hubs?.liveness != nil { queue.add(.audit, at: LivenessChecker.startUp) }
+        if hubs?.recorder != nil { queue.add(.looks, at: .seconds(1)) }
         for shape in plan.shapes { coverage.reach(.shape(shape)) }
         disturb(until: max(plan.conditions.startSpread, plan.introduction))
     }
@@ -149,7 +150,12 @@ package final class World {
         case .due(let number): judge.checkDetection(number, self)
         case .twinDue(let twin, let seat, let since): judge.namesakes(of: seat, twin, since: since, self)
         case .twinEnds(let twin, let seat): endTwin(twin, of: seat)
-        case .asked(let index): offer(.resident(.hubOrder(.request(index))), to: nodes[plan.requests[index].seat])
+        case .asked(let index):
+            let request = plan.requests[index]
+            offer(.resident(.hubOrder(.request(index))), to: nodes[hubs?.seat(for: request) ?? request.seat])
+        case .looks:
+            if let hubs { hubs.recorder?.look(at: hubs, now) }
+            queue.add(.looks, at: now + .seconds(1))
         case .expected(let index): judge.expect(plan.expectations[index], in: self)
         case .settled(let count): if count == disturbances { judge.settle(self) }
         case .hubsSettled(let count): if count == disturbances { judge.settleHubs(self) }
@@ -164,6 +170,7 @@ package final class World {
     func disturb(until time: Time) {
         disturbances += 1
         judge.disturbed(until: max(now, time))
+        hubs?.recorder?.disturbed(now...judge.calmSince + judge.bounds.agreement)
         queue.add(.settled(disturbances), at: judge.calmSince + judge.bounds.agreement)
         if hubs != nil { queue.add(.hubsSettled(disturbances), at: judge.calmSince + judge.bounds.hubs) }
     }
