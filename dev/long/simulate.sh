@@ -27,7 +27,7 @@ simulator() { # configuration
 }
 
 profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities defaults trees)
-production=(recommended majority activities overload erasures releases transactions rushed-transactions upkeep differences watches)
+production=(recommended majority activities overload erasures releases transactions rushed-transactions upkeep differences watches supervision)
 
 case "${1:-}" in
 regressions)
