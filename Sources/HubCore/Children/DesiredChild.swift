@@ -26,6 +26,10 @@ package struct DesiredChild: Equatable, Sendable {
         package var starter: RequestID?
         /// A user has chosen the arguments, by an update or by starting a declared child.
         package var hasUsersArguments = false
+        /// The operation that stopped the start before this one. A repeat of its request must not stop this one too.
+        package var stopper: RequestID?
+        /// The entry changes a running child, and does not override a tombstone. So it must not undo a stop.
+        package var isChange = false
 
         package init(lastStop: Stamp = .zero, originalSince: Stamp? = nil, starter: RequestID? = nil) {
             self.lastStop = lastStop

@@ -46,9 +46,13 @@ extension HubContext {
         if candidates.isPlain, found.slot.map({ !registry.isPlaced($0) }) ?? true {
             return candidates.owner(ofHash: found.hash)
         }
-        let known = kind ?? found.slot.flatMap { registry.kind(of: $0) }
+        var known = kind ?? found.slot.flatMap { registry.kind(of: $0) }
         var nodes: [NodeName] = []
-        if isRunning(found), let slot = found.slot { nodes = self.nodes(of: slot) }
+        if isRunning(found), let slot = found.slot {
+            nodes = self.nodes(of: slot)
+            // The owner of another kind may not have heard of the child yet.
+            if registry.isRegistered(slot) { known = registry.kind(of: slot) }
+        }
         return candidates.owner(of: id, hash: found.hash, kind: known, on: nodes)
     }
 

@@ -73,7 +73,9 @@ extension Hosting {
     mutating func sealedForUpdate(_ instance: InstanceID, fault: SealFault?, _ hub: inout HubContext) -> Bool {
         guard !updates.isEmpty, let (_, slot) = find(instance, &hub), updates[slot]?.stage == .sealing(instance.epoch)
         else { return false }
-        if let fault {
+        if fault == .hasEnded {
+            updates[slot] = nil
+        } else if let fault {
             hub.step.unseal(instance)
             finishUpdate(slot, .failed(.refused("it keeps its arguments, because \(fault.text)")), &hub)
         } else {
@@ -121,7 +123,7 @@ extension Hosting {
         var entry = DesiredChild(
             id: old.id, stamp: stamp, since: update.since, operationID: RequestID(node: hub.incarnation),
             content: .running(old.updated(to: update.item.child), placedOn: hub.registry.placedOn(slot)))
-        entry.past.hasUsersArguments = true
+        (entry.past.hasUsersArguments, entry.past.isChange) = (true, true)
         _ = hub.registry.take(entry, from: hub.node, at: hub.now, into: &hub.step.actions)
         _ = hub.registry.replicateAgain(slot)
         hub.registry.noteNewArguments(false, slot)

@@ -118,7 +118,7 @@ extension HubMachine {
             ? first.host : nil
     }
 
-    /// The owner of a new child depends on its kind and its requirement. So its starts pass one node: the hash owner, or
+    /// The owner of a new child depends on its kind, its labels and its parent. So its starts pass one node: the hash owner, or
     /// the one that a strategy without recorded placements names. That lets them go to only one owner, until the first
     /// has changed the registry.
     ///
@@ -126,8 +126,8 @@ extension HubMachine {
     private mutating func serialize(
         _ item: StartItem, _ found: Registry.Found, _ request: OperationRequest, owner: NodeName
     ) -> NodeName? {
-        let hasRequirement = !item.child.requires.isEmpty
-        guard !hub.candidates.isPlain || hasRequirement || !passedStarts.isEmpty,
+        let isBound = !item.child.requires.isEmpty || item.child.link != nil
+        guard !hub.candidates.isPlain || isBound || !passedStarts.isEmpty,
             hub.needsOrder(item.child, found, isSpeculative: request.isSpeculative),
             !hub.candidates.places || item.child.link != nil || item.placedOn.isEmpty
         else { return owner }
@@ -142,7 +142,7 @@ extension HubMachine {
                 return first.host
             }
         }
-        if owner != hub.node, hasRequirement || hub.candidates.avoids(item.child.kind, hub.node) {
+        if owner != hub.node, isBound || hub.candidates.avoids(item.child.kind, hub.node) {
             passedStarts.note(item.child, of: request.operation, to: owner, over: entry, at: hub.now)
         }
         return owner
@@ -309,7 +309,7 @@ extension HubMachine {
         if item.child.link != nil { nodes = [] }  // Its root places it.
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         // A wake or a repeated declaration ends no start.
-        let isByUser = !request.isDeclared && !request.isSpeculative && item.sleptUnder == .none
+        let isByUser = request.isByUser(item)
         var past = (isByUser ? found.slot : nil).map(hub.registry.pastOfNewStart(over:)) ?? .init()
         past.hasUsersArguments = isByUser && isDeclared(item.child.id)
         let recorded = hub.registry.setDesired(
@@ -356,6 +356,9 @@ extension HubMachine {
     ) {
         // The kind is only the caller's guess, and the stored kind may differ.
         if request.isSpeculative { return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub) }
+        if hub.isRunning(found), let slot = found.slot, hub.registry.kind(of: slot) != item.child.kind {
+            return startExisting(slot, item, existing, request, place)
+        }
         var stamp = Stamp.zero
         let until = hub.now.advanced(by: request.remaining + Limits.decidedTime)
         refusals.note(item.child.id, of: request.operation, until: until, at: hub.now)
@@ -405,9 +408,14 @@ extension HubMachine {
             let route = hub.registry.routes(of: slot).first
             return acknowledgements.say(.decided(.failed(.alreadyStarted(route)), stamp: .zero), place, &hub)
         }
-        // It then ends the child's backoff, but neither a wait for the authority nor one for an operator.
-        if hosting.children[slot]?.waitsForOwnership == false, hub.gaveUp(slot) == nil {
-            _ = hosting.endWait(of: slot, &hub)
+        if let host = hub.gaveUp(slot)?.node {
+            // Calls would fail. A wake leaves that to them, because a send or a timer waits instead.
+            if !isOurs, request.isByUser(item), request.callersWait == nil {
+                return acknowledgements.say(
+                    .decided(.failed(.startFailed(.gaveUp, on: host)), stamp: .zero), place, &hub)
+            }
+        } else if hosting.children[slot]?.waitsForOwnership == false {
+            _ = hosting.endWait(of: slot, &hub)  // The start ends a backoff, but no wait for the authority.
         }
         hosting.joinStart(of: slot, request.priority(at: hub.now))
         // Replicate the entry again, whichever node wrote it, because the answer counts the nodes that acknowledge it.

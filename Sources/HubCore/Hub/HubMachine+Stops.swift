@@ -53,6 +53,8 @@ extension HubMachine {
         }
         let operationID = hub.registry.operationID(of: slot)
         if item.known > hub.registry.stamp(of: slot) { return }
+        // This is a repeat, and the id has been started again since the stop.
+        if hub.registry.past(of: slot).stopper == request.operation { return watchStop(slot, place) }
         if case .ended(let scope)? = hub.registry.stopReason(of: slot), hub.registry.stamp(of: slot) > request.stamp,
             !request.work.isUndo, hub.savesStop(of: item.child, slot)
         {

@@ -70,7 +70,7 @@ package indirect enum InstanceEvent: Sendable {
     package var refusal: InstanceReport? {
         switch self {
         case .stop(let order): .ended(order.instance, .stopped)
-        case .seal(let order): .notSealed(order.instance, .noState("it has ended"))
+        case .seal(let order): .notSealed(order.instance, .hasEnded)
         case .handOver(let order) where order.state.isDuplicate: .took(order.instance)
         default: nil
         }

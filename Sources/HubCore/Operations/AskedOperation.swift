@@ -358,9 +358,8 @@ extension AskedOperation {
 
     /// Marks an answer as visible in this node's registry.
     ///
-    /// - Parameter fault: replaces the owner's answer.
     /// - Returns: the result to report now, if any.
-    package mutating func seen(chunk: UInt32, place: UInt8, or fault: ChildFault? = nil) -> ChildAnswer? {
+    package mutating func seen(chunk: UInt32, place: UInt8) -> ChildAnswer? {
         guard let position = position(of: chunk), case .unseen(let outcome, _) = open[position].items[Int(place)] else {
             return nil
         }
@@ -368,7 +367,7 @@ extension AskedOperation {
         open[position].waiting -= 1
         if open[position].waiting == 0 { open.remove(at: position) }
         let index = index(chunk: chunk, place: place)
-        return settle(ChildAnswer(work.id(at: index), fault.map(ChildOutcome.failed) ?? outcome, at: index), at: index)
+        return settle(ChildAnswer(work.id(at: index), outcome, at: index), at: index)
     }
 
     /// Returns a child's result for reporting, or holds it back if a rollback is still possible.

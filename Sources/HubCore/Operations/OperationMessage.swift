@@ -54,6 +54,9 @@ package struct OperationRequest: Equatable, Sendable {
         self.work = work
     }
 
+    /// Whether the start is neither a declaration nor the wake of a child that may be stored.
+    func isByUser(_ item: StartItem) -> Bool { !isDeclared && !isSpeculative && item.sleptUnder == .none }
+
     func priority(at now: Instant) -> CallPriority? {
         callersWait.map { CallPriority(urgency, since: now, until: now.advanced(by: $0)) }
     }

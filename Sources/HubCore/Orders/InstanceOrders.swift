@@ -147,6 +147,8 @@ extension SealFault {
     /// The state could not be saved, and the instance is about to restart from its last saved one.
     static let reverts = SealFault.noState("it returns to its last saved state")
 
+    static let hasEnded = SealFault.noState("it has ended")
+
     /// Whether the state itself is the cause, so that no attempt succeeds until it changes.
     package var isLasting: Bool {
         switch self {

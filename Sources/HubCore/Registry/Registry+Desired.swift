@@ -35,6 +35,9 @@ extension Registry {
             id: id, stamp: clock.mint(at: now), since: since, operationID: operationID, content: content)
         desiredEntry.scope = scope
         desiredEntry.past = past
+        desiredEntry.past.isChange =
+            since != nil && desiredEntry.isRunning && desired(of: slot) == .running && start(of: slot) == since
+            && self.operationID(of: slot) != operationID
         if !families.isEmpty { keepLink(of: slot, in: &desiredEntry) }
         guard write(desiredEntry, to: slot, position: log.last + 1, as: exposure, at: now) else {
             free(slot)
@@ -89,6 +92,7 @@ extension Registry {
             return .refused
         }
         if overrideIfForOtherInstance(slot, despite: desiredEntry, at: now, into: &actions) { return .older(slot) }
+        if keepsStop(of: slot, despite: desiredEntry, at: now, into: &actions) { return .older(slot) }
         let isNewStart = desired(of: slot) != .running || since(of: slot) != desiredEntry.since
         guard write(desiredEntry, to: slot, position: 0, at: now) else {
             free(slot)

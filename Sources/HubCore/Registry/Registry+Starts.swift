@@ -73,8 +73,12 @@ extension Registry {
         var past = new.past
         var lastStop = lastStop(of: slot)
         switch new.content {
-        case .stopped: if new.scope == nil, new.stopReason != .sleep { return DesiredChild.Past() }
+        case .stopped:
+            past.stopper = past.stopper ?? self.past(of: slot).stopper
+            if new.scope == nil, new.stopReason != .sleep { return past }  // Its `since` is the last stop.
         case .running(let child, _):
+            let stopper = since(of: slot) < new.since && hasStarts(child.kind) ? stopReason(of: slot)?.operation : nil
+            past.stopper = past.stopper ?? stopper ?? self.past(of: slot).stopper
             if desired == .running, since(of: slot) == new.since {
                 past.originalSince = past.originalSince ?? self.past(of: slot).originalSince
                 past.starter = starter(of: slot) == new.operationID ? nil : starter(of: slot)
@@ -94,6 +98,19 @@ extension Registry {
     /// declared child change only with its revision, and a node that was away may wake a child with outdated ones.
     func isReplaced(_ slot: Slot, by child: Child) -> Bool {
         child.revision >= revision(of: slot) && !settings.declared.contains(child.id)
+    }
+
+    /// Writes a scoped tombstone again, above a change of its start that was made in ignorance of it. The two have the
+    /// same `since`, so the later stamp would win. The hub repeats any other stop with that `since` by itself.
+    ///
+    /// - Returns: whether the child stays stopped.
+    mutating func keepsStop(
+        of slot: Slot, despite entry: DesiredChild, at now: Instant, into actions: inout [RegistryAction]
+    ) -> Bool {
+        guard entry.past.isChange, let reason = stopReason(of: slot), reason.scope != nil,
+            since(of: slot) == entry.since
+        else { return false }
+        return setStopped(entry.id, because: reason, since: entry.since, at: now, into: &actions) != nil
     }
 
     /// The copy as all but its host see it.

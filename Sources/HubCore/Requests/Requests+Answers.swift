@@ -94,24 +94,10 @@ extension Requests {
                 continue
             }
             didAny = true
-            let fault = faultIfGivenUp(outcome, stamp, of: child, for: operation, &hub)
-            if let answer = operation.seen(chunk: item.chunk, place: item.place, or: fault) { settled.append(answer) }
+            if let answer = operation.seen(chunk: item.chunk, place: item.place) { settled.append(answer) }
             if operation.releaseChildren(of: child, at: hub.now) { runnable.append(number) }
         }
         return (settled, didAny)
-    }
-
-    /// Fails a user's start that has only found a child which has given up, because its calls would fail.
-    private func faultIfGivenUp(
-        _ outcome: ChildOutcome, _ stamp: Stamp, of child: ChildID, for operation: borrowing AskedOperation,
-        _ hub: inout HubContext
-    ) -> ChildFault? {
-        guard case .started(let route, _) = outcome, case .start(_, let options) = operation.work,
-            options.existing == .keep || stamp < operation.firstStamp, !options.isDeclared, !options.isWake,
-            let slot = hub.registry.slot(of: child), hub.gaveUp(slot) == route,
-            !hub.registry.isWritten(slot, by: operation.key)
-        else { return nil }
-        return .startFailed(.gaveUp, on: route.node)
     }
 
     /// Whether a started child may be asleep again. Sleeps are not replicated, so its entry may then never arrive here.

@@ -32,15 +32,18 @@ extension ByteWriter {
         }
     }
 
-    /// Writes the entries' pasts as the last extension field, unless none has one. Each begins with a byte, whose three
-    /// lowest bits say which stamps follow. The next bit is `hasUsersArguments`.
+    /// Writes the entries' pasts as the last extension field, unless none has one. Each begins with a byte, whose four
+    /// lowest bits say which stamps follow. The next two are `hasUsersArguments` and `isChange`.
     private mutating func pasts(of desiredEntries: [DesiredChild]) throws(WireFault) {
         guard desiredEntries.contains(where: { $0.past != DesiredChild.Past() }) else { return }
         try extensionField(ByteReader.pastsField) { field in
             for past in desiredEntries.lazy.map(\.past) {
-                let starter = past.starter.map { Stamp(time: $0.sequence, incarnation: $0.caller) }
-                let parts = [past.lastStop == .zero ? nil : past.lastStop, past.originalSince, starter]
-                field.u8(parts.reversed().reduce(past.hasUsersArguments ? 1 : 0) { $0 << 1 | ($1 == nil ? 0 : 1) })
+                let operations = [past.starter, past.stopper].map { operation in
+                    operation.map { Stamp(time: $0.sequence, incarnation: $0.caller) }
+                }
+                let parts = [past.lastStop == .zero ? nil : past.lastStop, past.originalSince] + operations
+                let bits = parts.map { $0 != nil } + [past.hasUsersArguments, past.isChange]
+                field.u8(bits.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
                 for case let stamp? in parts { field.stamp(stamp) }
             }
         }
@@ -160,13 +163,13 @@ extension ByteReader {
     }
 
     private mutating func past() throws(WireFault) -> DesiredChild.Past {
-        let parts = try u8()
-        let lastStop = parts & 1 == 0 ? .zero : try stamp()
-        let originalSince = parts & 2 == 0 ? nil : try stamp()
-        let starter = parts & 4 == 0 ? nil : try stamp()
-        var past = DesiredChild.Past(lastStop: lastStop, originalSince: originalSince)
-        past.starter = starter.map { RequestID(caller: $0.incarnation, sequence: $0.time) }
-        past.hasUsersArguments = parts & 8 != 0
+        let bits = try u8()
+        var parts: [Stamp?] = []
+        for bit in 0..<4 { parts.append(bits >> bit & 1 == 0 ? nil : try stamp()) }
+        let operations = parts[2...].map { part in part.map { RequestID(caller: $0.incarnation, sequence: $0.time) } }
+        var past = DesiredChild.Past(lastStop: parts[0] ?? .zero, originalSince: parts[1], starter: operations[0])
+        past.stopper = operations[1]
+        (past.hasUsersArguments, past.isChange) = (bits & 16 != 0, bits & 32 != 0)
         return past
     }
 

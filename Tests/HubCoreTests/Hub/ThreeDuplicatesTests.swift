@@ -11,15 +11,14 @@ struct ThreeDuplicatesTests {
         let cluster = HubCluster()
         let names: [NodeName] = ["a", "b", "c"]
         cluster.settings.partition = .divergence
-        for name in names { cluster.boot(name) }
-        cluster.view(of: names, idle: ["b", "c"])
-        cluster.start([Child(id: "x", kind: "ok")], on: "a")
+        // An entity's instances are duplicates at once, whichever start they come from.
+        cluster.settings.entities = ["ok"]
+        for name in names {
+            cluster.boot(name)
+            cluster.view(of: [name])
+            cluster.start([Child(id: "x", kind: "ok")], on: name)
+        }
         cluster.run(.seconds(2))
-        for (one, other) in zip(names, ["b", "c", "a"] as [NodeName]) { cluster.cut(one, other) }
-        for name in names { cluster.view(of: [name]) }
-        try #require(cluster.run(.seconds(30)) { cluster.hosts(of: "x") == names })
-        cluster.run(.seconds(2))
-        cluster.heal()
         for instance in cluster["b"].instances.keys { cluster["b"].counts[instance] = 1 }
         cluster.lingering = Set(cluster["c"].instances.keys)
 

@@ -221,7 +221,7 @@ import Testing
         #expect(try ByteReaderTests.read(writer.bytes) { try $0.desiredEntries() } == entries)
     }
 
-    @Test("an entry's past is a last field, which is all that an earlier release skips", arguments: 1...15)
+    @Test("an entry's past is a last field, which is all that an earlier release skips", arguments: 1...63)
     func past(parts: Int) throws {
         let stamp = HubMessageSamples.stamp(1)
         let operation = RequestID(caller: stamp.incarnation, sequence: 5)
@@ -231,7 +231,8 @@ import Testing
         entry.past = DesiredChild.Past(
             lastStop: parts & 1 == 0 ? .zero : HubMessageSamples.stamp(2),
             originalSince: parts & 2 == 0 ? nil : HubMessageSamples.stamp(3), starter: parts & 4 == 0 ? nil : operation)
-        entry.past.hasUsersArguments = parts & 8 != 0
+        entry.past.stopper = parts & 8 == 0 ? nil : RequestID(caller: stamp.incarnation, sequence: 6)
+        (entry.past.hasUsersArguments, entry.past.isChange) = (parts & 16 != 0, parts & 32 != 0)
         let added = try StoredForm.bytes(of: entry).dropFirst(StoredForm.bytes(of: plain).count)
         #expect(added.starts(with: [25, UInt8(added.count - 2), UInt8(parts)]))
 

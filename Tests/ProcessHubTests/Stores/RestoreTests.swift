@@ -154,6 +154,7 @@ extension RestoreTests {
             try Hub("h", on: Node(name: name, logger: quietLogger())) {
                 Self.kinds(&$0)
                 $0.store = store
+                $0.partition = .divergence
             }
         }
         try await hubs[0].node.run { [self] in
