@@ -108,17 +108,24 @@ extension HubContext {
         return Array(([host] + recorded.filter { $0 != host }).prefix(Limits.peers))
     }
 
-    /// The node to ask to start a new child that a strategy placed. A recorded placement may differ on each call, so
-    /// such starts go to the hash owner, which serializes them.
+    /// The node to ask to start a new child that a strategy placed. Two starts of one id may name different nodes, so
+    /// they go to the hash owner, which serializes them.
     ///
     /// - Returns: `nil` if the nodes have left.
     mutating func ownerOfPlaced(
-        _ id: ChildID, _ found: Registry.Found, _ kind: ProcessKind?, on nodes: [NodeName], _ isRecorded: Bool
+        _ id: ChildID, _ found: Registry.Found, _ kind: ProcessKind, on nodes: [NodeName], _ isRecorded: Bool
     ) -> NodeName? {
         if candidates.areAway(nodes) { return nil }
-        if isRecorded, let owner = candidates.owner(ofHash: found.hash) { return owner }
+        if let owner = candidates.owner(ofHash: found.hash),
+            isRecorded || (namesOwners(to: owner) && !settings.entities.contains(kind))
+        {
+            return owner
+        }
         return candidates.owner(of: id, hash: found.hash, kind: kind, on: nodes) ?? refuser(hash: found.hash)
     }
+
+    /// Whether a start that is sent to this member says which owner a strategy has named, if that is not recorded.
+    func namesOwners(to member: NodeName) -> Bool { candidates.isAsked && registry.knowsStarts(member) }
 
     func isRunning(_ found: Registry.Found) -> Bool { found.slot.map { registry.desired(of: $0) == .running } ?? false }
 

@@ -62,13 +62,17 @@ extension HubMachine {
         let found = hub.registry.find(item.child.id)
         let mayBeInTree = item.child.link != nil || !hub.registry.families.isEmpty
         if mayBeInTree, waitsForOrphan(.start([item], existing), found, request) { return }
+        // The owner gets the item without the nodes that only name it.
+        let named = item
+        var item = item
+        if request.namesOwners, item.child.link == nil { item.placedOn = [] }
         if let first = earlierRecipient(of: item, found, request) {
             pass(.start([item], existing), to: first, request, place, &toForward)
             return
         }
         let host = existing == .update ? host(toUpdate: found) : nil
-        guard let owner = host ?? hub.decider(of: item, found) else {
-            if hub.isAway(item, found) {
+        guard let owner = host ?? hub.decider(of: named, found) else {
+            if hub.isAway(named, found) {
                 waitForNodes(of: item, found, existing, request, place, &toForward)
                 return
             }
@@ -83,7 +87,6 @@ extension HubMachine {
             pass(.start([item], existing), to: decider, request, place, &toForward)
             return
         }
-        var item = item
         if mayBeInTree, !link(&item.child, found, existing, request, place) { return }
         if isLacking {  // this node lacks more kinds than members track
             refuseKind(item, found, existing, request, place)
@@ -118,15 +121,14 @@ extension HubMachine {
             ? first.host : nil
     }
 
-    /// The owner of a new child depends on its kind, its labels and its parent. So its starts pass one node: the hash owner, or
-    /// the one that a strategy without recorded placements names. That lets them go to only one owner, until the first
-    /// has changed the registry.
+    /// The owner of a new child depends on its kind, its labels, its parent and the strategy, so its starts pass the hash
+    /// owner. That lets them go to only one node, until the first has changed the registry.
     ///
     /// - Returns: the node that decides the start; `nil` if its requester must retry.
     private mutating func serialize(
         _ item: StartItem, _ found: Registry.Found, _ request: OperationRequest, owner: NodeName
     ) -> NodeName? {
-        let isBound = !item.child.requires.isEmpty || item.child.link != nil
+        let isBound = !item.child.requires.isEmpty || item.child.link != nil || request.namesOwners
         guard !hub.candidates.isPlain || isBound || !passedStarts.isEmpty,
             hub.needsOrder(item.child, found, isSpeculative: request.isSpeculative),
             !hub.candidates.places || item.child.link != nil || item.placedOn.isEmpty

@@ -29,6 +29,8 @@ package struct OperationRequest: Equatable, Sendable {
     package var isDeclared = false
     /// The requester has not looked up the stored specifications. The owner answers `unknown` if one is needed.
     package var isSpeculative = false
+    /// The nodes in a start's items only name their owners, and are not to be recorded. 2.0 would record them.
+    package var namesOwners = false
     /// Set if only calls wait for the children: the time that they have left, and how urgent they are.
     package var callersWait: Duration?
     package var urgency = Urgency.new

@@ -32,7 +32,7 @@ extension Registry {
             round: round, horizon: horizon, isReady: isReady, relaysChanges: settings.relaysChanges, digest: digest,
             slices: sliceSummaries)
         summary.hasHashRange = settings.hasHashRange
-        summary.knowsParents = true
+        (summary.knowsParents, summary.knowsStarts) = (true, true)
         return summary
     }
 

@@ -51,6 +51,7 @@ extension Registry {
         let relaysChanges = summary.relaysChanges
         peers[peerIndex].hasHashRange = summary.hasHashRange
         peers[peerIndex].knowsParents = summary.knowsParents
+        peers[peerIndex].knowsStarts = summary.knowsStarts
         if settings.relaysChanges, (peers[peerIndex].relaysChanges ?? true) != relaysChanges {
             needsChoice = true; hasNews = true
         }

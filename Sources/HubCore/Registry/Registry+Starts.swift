@@ -135,6 +135,12 @@ extension Registry {
         }
     }
 
+    /// Whether the member is known to be newer than 2.0.
+    func knowsStarts(_ member: NodeName) -> Bool {
+        member == node
+            || peers.indices.contains { peers[$0].isMember && peers[$0].name == member && peers[$0].knowsStarts }
+    }
+
     /// Whether a start of the child that has ended still has an instance, or a descendant with one.
     ///
     /// - Parameters:

@@ -168,6 +168,8 @@ package struct Summary: Equatable, Sendable {
     package var hasHashRange = false
     /// `false` up to ProcessHub 1.6.
     package var knowsParents = false
+    /// `false` up to ProcessHub 2.0.
+    package var knowsStarts = false
     package var digest: UInt64
     package var slices: [SliceSummary]
 

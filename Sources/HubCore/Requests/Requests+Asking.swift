@@ -154,10 +154,13 @@ extension Requests {
         if !failed.isEmpty { hub.send(.answered(operation.key, chunk: chunk, failed), to: hub.node) }
         if !unplaced.isEmpty { placeElsewhere(unplaced, chunk, of: &operation, &hub) }
         for (owner, places) in places {
+            let namesOwners = !operation.isRecorded && !operation.placements.isEmpty && hub.namesOwners(to: owner)
             var request = OperationRequest(
                 operation: operation.key, chunk: chunk, asker: hub.node,
                 stamp: operation.work.isUndo ? operation.firstStamp : operation.stamp,
-                remaining: hub.now.duration(to: operation.deadline), work: work(of: operation, chunk, places, &hub))
+                remaining: hub.now.duration(to: operation.deadline),
+                work: work(of: operation, chunk, places, hasNodes: operation.isRecorded || namesOwners, &hub))
+            request.namesOwners = namesOwners
             request.isDeclared = operation.work.isDeclared
             request.isSpeculative = operation.work.isSpeculative
             if case .start(_, let options) = operation.work, let priority = options.priority {
@@ -233,23 +236,19 @@ extension Requests {
             return hub.candidates.owner(ofHash: found.hash)
         }
         let kind = children[index].kind
-        if !nodes.isEmpty, !hub.isRunning(found) {
-            // The named node puts the starts of all kinds in order, even of those that it lacks.
-            let needsOrder = hub.needsOrder(children[index], found, isSpeculative: work.isSpeculative)
-            return hub.ownerOfPlaced(id, found, needsOrder ? nil : kind, on: nodes, isRecorded)
-        }
+        if !nodes.isEmpty, !hub.isRunning(found) { return hub.ownerOfPlaced(id, found, kind, on: nodes, isRecorded) }
         return hub.ownerOrRefuser(of: id, found, kind: kind)
     }
 
     /// Builds the request's items for these positions of a chunk.
     private mutating func work(
-        of operation: AskedOperation, _ chunk: UInt32, _ places: [UInt8], _ hub: inout HubContext
+        of operation: AskedOperation, _ chunk: UInt32, _ places: [UInt8], hasNodes: Bool, _ hub: inout HubContext
     ) -> OperationRequest.Work {
         switch operation.work {
         case .start(let children, let options):
             let items = places.map { place in
                 let index = operation.index(chunk: chunk, place: place)
-                let nodes = operation.isRecorded ? operation.nodes(at: index) : []
+                let nodes = hasNodes ? operation.nodes(at: index) : []
                 var item = StartItem(place: place, child: children[index], placedOn: nodes)
                 if !options.sleepers.isEmpty { item.sleptUnder = options.sleepers[item.child.id] ?? .none }
                 addParent(to: &item, &hub)

@@ -39,6 +39,7 @@ extension OperationMessage {
                 if request.leavesKeys { writer.extensionField(Self.leavesKeysField, [1]) }
                 request.encodeCallers(into: &writer)
                 if let origin = request.origin { writer.extensionField(Self.originField, Array(origin.utf8)) }
+                if request.namesOwners { writer.extensionField(Self.namesOwnersField, []) }
             case .answered(let operation, let chunk, let items):
                 writer.u8(Tag.answered.rawValue)
                 writer.request(operation)
@@ -53,6 +54,7 @@ extension OperationMessage {
     private static let hostField: UInt64 = 16
     private static let leavesKeysField: UInt64 = 22
     private static let originField: UInt64 = 24
+    private static let namesOwnersField: UInt64 = 25
 
     /// `nil` for a message, or a sort of work, that only a newer version knows.
     package init?(from reader: inout ByteReader) throws(WireFault) {
@@ -75,6 +77,7 @@ extension OperationMessage {
             if var field = try fields.extensionField(Self.originField) {
                 request.origin = String(decoding: field.rest(), as: UTF8.self)
             }
+            request.namesOwners = try fields.takesExtensionField(Self.namesOwnersField)
             self = .asked(request)
         case .answered:
             let operation = try fields.request()

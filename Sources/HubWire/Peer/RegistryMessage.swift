@@ -195,7 +195,7 @@ extension Summary {
             writer.varint(round)
             writer.stamp(horizon)
             // Two bits are retired. Every release sets them, so they can get no new meaning.
-            let flags = [isReady, relaysChanges, true, true, hasHashRange, knowsParents]
+            let flags = [isReady, relaysChanges, true, true, hasHashRange, knowsParents, knowsStarts]
             // The first flag becomes the lowest bit.
             writer.u8(flags.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
             writer.u64(digest)
@@ -223,6 +223,7 @@ extension Summary {
             slices: slices)
         hasHashRange = flags & 16 != 0
         knowsParents = flags & 32 != 0
+        knowsStarts = flags & 64 != 0
     }
 }
 

@@ -131,7 +131,10 @@ struct ForkTests {
     func sharedStore() async throws {
         let disk = Disk(isShared: true)
         let hubs = try ["a", "b"].map { name in
-            try Hub("h", on: testNode(NodeName(name))) { ($0.processes, $0.store) = ([SeldomSaved.self], disk) }
+            try Hub("h", on: testNode(NodeName(name))) {
+                ($0.processes, $0.store) = ([SeldomSaved.self], disk)
+                $0.partition = .divergence
+            }
         }
         try await running(hubs[0].node, hubs[1].node) {
             for hub in hubs { try await hub.whenReady() }

@@ -122,7 +122,8 @@ struct DeclaredArgumentsTests {
     func overridden(byUpdate: Bool) async throws {
         try await withTill(store: .shared) { cluster in
             if byUpdate { try await cluster.deploy(release(price: nil)) } else { try await cluster.hub.stop("t") }
-            try await cluster.hub.start(PricedTill.self, id: "t", .init(price: 5), options: .init(existing: .update))
+            let options = StartOptions(existing: byUpdate ? .update : .refuse)
+            try await cluster.hub.start(PricedTill.self, id: "t", .init(price: 5), options: options)
             try await cluster.deploy(release(price: 1))
             try await cluster.hub.update("t", metadata: ["owner": "ada"])
             try await cluster.hub.move("t", to: "b")
