@@ -97,10 +97,12 @@ extension MoveWorld {
             before = nodes[node].child
             follow(Reconciler.order(for: facts(of: node)), at: node)
         } while nodes[node].child != before
-        guard nodes[node].shown != before?.copy else { return }
-        nodes[node].shown = before?.copy
+        // Only a stop reads a passive copy.
+        let copy = before.flatMap { $0.copy.status == .passive ? nil : $0.copy }
+        guard nodes[node].shown != copy else { return }
+        nodes[node].shown = copy
         for other in nodes.indices where other != node && nodes[other].isUp {
-            nodes[other].unread[node].append(before?.copy)
+            nodes[other].unread[node].append(copy)
         }
     }
 

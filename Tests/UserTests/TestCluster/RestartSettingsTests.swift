@@ -140,7 +140,8 @@ struct RestartSettingsTests {
             try await eventually { line.hooks.lines == ["d 4"] }
             line.failsAfter.withLock { $0 = nil }
             let newest = try cluster.hub(on: try await cluster.addNode(traits: NodeTraits(weight: 1_000)))
-            _ = try await newest.start([Child(Dialer.self, id: "d")], options: .init(existing: .keep)).result.get()
+            let kept = await hubError { try await newest.start(Dialer.self, id: "d", options: .init(existing: .keep)) }
+            #expect(kept?.code == .gaveUp && kept?.outcome == .notExecuted && kept?.message.contains("restart") == true)
             try await cluster.advance(by: Self.day)
             let error = await hubError { try await add(through: newest) }
             #expect(error?.code == .gaveUp && error?.outcome == .notExecuted && line.count == 5)
