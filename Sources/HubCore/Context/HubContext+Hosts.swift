@@ -39,6 +39,8 @@ extension HubContext {
     /// Tells readers how the child ended: whether it sleeps or is stopped, and up to which stamp its states are erased.
     private func end(of slot: Slot, _ reason: StopReason) -> ReadRow.End {
         var stop = StoppedChild(registry.id(of: slot), at: registry.stamp(of: slot), kind: nil)
+        // A tombstone may be rewritten to erase more, and by then readers have dropped the row that named the kind.
+        if reason.scope != nil || registry.isWidened(slot) { stop.kind = registry.kind(of: slot) }
         switch reason {
         case .sleep: return .sleeps
         case .requested, .abandoned:
@@ -46,9 +48,6 @@ extension HubContext {
             return .stopped(stop)
         case .ended(let scope), .neverRan(let scope), .takenBack(let scope, _):
             stop.stamp = Stamp(erasingUpTo: scope.states)
-            // Name the kind. A tombstone may be rewritten to erase more, and by then readers have dropped the child's
-            // row.
-            stop.kind = registry.kind(of: slot)
             return .stopped(scope.erases ? stop : nil)
         }
     }

@@ -46,12 +46,13 @@ extension HubContext {
         if candidates.isPlain, found.slot.map({ !registry.isPlaced($0) }) ?? true {
             return candidates.owner(ofHash: found.hash)
         }
-        var known = kind ?? found.slot.flatMap { registry.kind(of: $0) }
+        // A tombstone's kind does not count, because only the nodes that saw the child run know it.
+        var known = kind
         var nodes: [NodeName] = []
         if isRunning(found), let slot = found.slot {
             nodes = self.nodes(of: slot)
             // The owner of another kind may not have heard of the child yet.
-            if registry.isRegistered(slot) { known = registry.kind(of: slot) }
+            if kind == nil || registry.isRegistered(slot) { known = registry.kind(of: slot) }
         }
         return candidates.owner(of: id, hash: found.hash, kind: known, on: nodes)
     }

@@ -78,6 +78,7 @@ extension Hosting {
     private mutating func reserveArrival(_ child: ChildID, _ epoch: Epoch, _ hub: inout HubContext) -> OfferVerdict {
         // Never decline a repeated offer: the source would take back a child that may have answered calls here.
         if hasArrived(child, epoch, &hub) { return .yes }
+        if hub.drain != nil, hub.acceptsMoves, arrivals.contains(where: { $0.epoch == epoch }) { return .yes }
         guard hub.serves, hub.drain == nil, let slot = hub.registry.slot(of: child),
             hub.registry.desired(of: slot) == .running,
             let kind = hub.registry.kind(of: slot), hub.settings.kinds?.contains(kind) ?? true,

@@ -125,7 +125,7 @@ extension Hosting {
     private mutating func sendOffer(_ index: UInt32, _ hub: inout HubContext) {
         guard let child = children[index], let move = child.leaving else { return }
         let id = hub.registry.id(of: child.slot.slot)
-        let makesFirst = move.manner != .cold || move.isCommitted
+        let makesFirst = move.manner != .cold || (move.isCommitted && move.kept != nil)
         let stop = makesFirst ? nil : hub.stops[id]?.handed
         let offer = MoveMessage.offered(id, move.epoch, makesFirst: makesFirst, ownsState: child.ownsState, stop: stop)
         hub.step.send(.move(offer), to: move.target)
@@ -435,14 +435,19 @@ extension Hosting {
             declined(index, &hub)
         case .committed:
             if isLost(move, slot, &hub) { return moveElsewhere(index, &hub) }
-            guard move.due <= hub.now, move.kept != nil else { return }
-            // Repeat the offer. A target that lost the state declines it.
+            guard move.due <= hub.now, mayBeDeclined(move, &hub) else { return }
             let due = hub.now.advanced(by: Limits.offerAnswer)
             _ = change(index) { $0.due = due }
             wake(index, at: due, &hub)
             sendOffer(index, &hub)
         case .arrived: forgetMove(index, move, &hub)
         }
+    }
+
+    /// Whether the target of a committed move may never start the child: it can lose the state, or reach the end of its
+    /// drain. The source repeats its offer to find out.
+    private func mayBeDeclined(_ move: MoveSource, _ hub: inout HubContext) -> Bool {
+        move.kept != nil || hub.view?[move.target]?.service == .draining
     }
 
     /// Cancels the child's outgoing move, if it has one.
@@ -475,7 +480,7 @@ extension Hosting {
             case .sealing: break  // ignored; the transfer that follows times out
             // Back off, because the target may keep failing to apply a newer state.
             case .committed where move.isRepeated && phase(index) == .given: stay(index, &hub)
-            case .committed: if move.kept != nil { moveElsewhere(index, &hub) }
+            case .committed: if mayBeDeclined(move, &hub) { moveElsewhere(index, &hub) }
             case .ending, .arrived: break
             }
         } else if let slot = hub.registry.slot(of: child), let index = children.index(of: slot),

@@ -66,10 +66,6 @@ extension HubMachine {
         let named = item
         var item = item
         if request.namesOwners, item.child.link == nil { item.placedOn = [] }
-        if let first = earlierRecipient(of: item, found, request) {
-            pass(.start([item], existing), to: first, request, place, &toForward)
-            return
-        }
         let host = existing == .update ? host(toUpdate: found) : nil
         guard let owner = host ?? hub.decider(of: named, found) else {
             if hub.isAway(named, found) {
@@ -104,23 +100,6 @@ extension HubMachine {
         return hub.decided.open(key, asker: request.asker, forgetAt: forgetAt, priority: request.priority(at: hub.now))
     }
 
-    /// Returns the member to which this node has just forwarded another start of the same child, unless that is the
-    /// owner anyway. This start goes there first, because two starts of a new child may name different nodes.
-    private mutating func earlierRecipient(
-        of item: StartItem, _ found: Registry.Found, _ request: OperationRequest
-    ) -> NodeName? {
-        guard !item.placedOn.isEmpty, request.hops == 0, !hub.isRunning(found),
-            hub.candidates.owner(ofHash: found.hash) == hub.node, let owner = hub.decider(of: item, found)
-        else { return nil }
-        guard let first = passedStarts.recent(of: item.child.id, at: hub.now), first.operation != request.operation
-        else {
-            passedStarts.note(item.child, of: request.operation, to: owner, over: .zero, at: hub.now)
-            return nil
-        }
-        return first.host != owner && first.host != hub.node && hub.view?.contains(first.host) == true
-            ? first.host : nil
-    }
-
     /// The owner of a new child depends on its kind, its labels, its parent and the strategy, so its starts pass the hash
     /// owner. That lets them go to only one node, until the first has changed the registry.
     ///
@@ -128,24 +107,25 @@ extension HubMachine {
     private mutating func serialize(
         _ item: StartItem, _ found: Registry.Found, _ request: OperationRequest, owner: NodeName
     ) -> NodeName? {
-        let isBound = !item.child.requires.isEmpty || item.child.link != nil || request.namesOwners
+        let (child, isPlaced) = (item.child, !item.placedOn.isEmpty)
+        let isBound = isPlaced || !child.requires.isEmpty || child.link != nil || request.namesOwners
         guard !hub.candidates.isPlain || isBound || !passedStarts.isEmpty,
-            hub.needsOrder(item.child, found, isSpeculative: request.isSpeculative),
-            !hub.candidates.places || item.child.link != nil || item.placedOn.isEmpty
+            isPlaced ? !hub.isRunning(found) : hub.needsOrder(child, found, isSpeculative: request.isSpeculative)
         else { return owner }
         let entry = found.slot.map { hub.registry.stamp(of: $0) } ?? .zero
-        if let first = passedStarts.recent(of: item.child.id, at: hub.now), first.entry == entry,
+        // After two hops, the start may be coming back from the first one's recipient.
+        if request.hops < 2, let first = passedStarts.recent(of: child.id, at: hub.now), first.entry == entry,
             hub.view?.contains(first.host) == true
         {
-            if first.kind != item.child.kind {
+            if first.kind != child.kind {
                 // Even the same member may not get the two in order, because it passes on a kind that it lacks.
                 if !hub.candidates.takers(of: first.kind, requires: [:]).isEmpty { return nil }
             } else if !hub.candidates.lacks(first.kind, first.host), first.host != owner {
                 return first.host
             }
         }
-        if owner != hub.node, isBound || hub.candidates.avoids(item.child.kind, hub.node) {
-            passedStarts.note(item.child, of: request.operation, to: owner, over: entry, at: hub.now)
+        if owner != hub.node, isBound || hub.candidates.avoids(child.kind, hub.node) {
+            passedStarts.note(child, to: owner, over: entry, at: hub.now)
         }
         return owner
     }
@@ -259,7 +239,7 @@ extension HubMachine {
 
     // MARK: - Starts
 
-    /// Decides the start of a child that this node owns: writes its desired entry, unless a check below refuses it.
+    /// Decides the start of a child that this node owns.
     private mutating func start(
         _ item: StartItem, _ found: Registry.Found, _ existing: StartOptions.ExistingPolicy,
         _ request: OperationRequest, _ place: ItemPlace
@@ -302,6 +282,13 @@ extension HubMachine {
             acknowledgements.say(.decided(.failed(fault), stamp: .zero), place, &hub)
             return shedWakes()
         }
+        recordStart(item, found, since: since, request, place)
+    }
+
+    /// Writes the desired entry of a new start, and begins its instance.
+    private mutating func recordStart(
+        _ item: StartItem, _ found: Registry.Found, since: Stamp?, _ request: OperationRequest, _ place: ItemPlace
+    ) {
         // A requester whose version does not consult the strategy leaves placement to the owner.
         var nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
         // The requester may not have known that its choice lacks the kind. The cost must count where the child runs.

@@ -31,6 +31,9 @@ extension HubMachine {
         return unstarted.compactMap { $0.value <= latest ? $0.key : nil }
     }
 
+    /// Whether this node is to start the child, and has a queue of starts.
+    package func isBehindWithStart(of child: ChildID) -> Bool { hosting.starts.count > 0 && unstarted[child] != nil }
+
     package func defersMoves(_ child: ChildID) -> Bool { deferral(of: child) != nil }
 
     /// The child's move, if it is waiting because the instance asked for that.
@@ -66,6 +69,9 @@ extension HubMachine {
     /// What the child waits for, in words that follow "waits for".
     private mutating func awaited(by slot: Slot) -> String {
         if hub.penalty(of: slot) != nil { return "the end of its hold after a trap" }
+        if let host = hub.registry.copies(of: slot).first(where: { $0.copy.start > hub.registry.since(of: slot) }) {
+            return "the registry entry of its later start, which \(host.node) has"
+        }
         guard let child = hosting.children[slot] else {
             if let awaited = hub.awaitedForPlacement(by: slot) { return awaited }
             if hub.supervisor(of: slot) == nil { return "a member that can run its kind" }

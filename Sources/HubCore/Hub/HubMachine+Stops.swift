@@ -270,7 +270,11 @@ extension HubMachine {
         let isDesired = hub.registry.desired(of: slot) == .running
         let endsStart =
             isDesired && !hasSuccessor && (isReregistered || stop?.ends(startOf: starter, since: since) != false)
-        if endsStart {
+        // A scoped tombstone has come meanwhile, and spares this state. Its copies would stop the id's next start.
+        let isSpared =
+            !hub.settings.sharesStore && hub.registry.scope(of: slot) != nil && since <= instance.epoch.stamp
+            && hub.registry.erasedUntil(slot) < scope.states
+        if endsStart || isSpared {
             hub.finishStop(of: slot, stop?.cause, scope, askedAt: stop?.askedAt ?? .zero)
         } else {
             hub.step.announce(.erased(StoppedChild(instance.child, at: Stamp(erasingUpTo: scope.states), kind: nil)))

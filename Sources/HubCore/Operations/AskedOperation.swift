@@ -112,6 +112,8 @@ extension AskedOperation.Work {
         if case .start(_, let options) = self { options.isDeclared } else { false }
     }
 
+    var isStart: Bool { if case .start = self { true } else { false } }
+
     package var isUndo: Bool {
         if case .undo = self { true } else { false }
     }
@@ -136,6 +138,8 @@ package struct OpenChunk: Hashable, Sendable {
         var nodes: [NodeName?]
         let at: Instant
         let stamp: Stamp
+        /// The version of this node's view at the first request.
+        let view: UInt64
     }
 
     package enum Item: Hashable, Sendable {
@@ -210,10 +214,13 @@ extension AskedOperation {
         return !(failed[index]?.isFailure ?? false)
     }
 
-    package mutating func noteAsked(_ node: NodeName, for places: [UInt8], of chunk: UInt32, at now: Instant) {
+    package mutating func noteAsked(
+        _ node: NodeName, for places: [UInt8], of chunk: UInt32, at now: Instant, view: UInt64 = 0
+    ) {
         if let chunk = position(of: chunk) {
             let nodes = open[chunk].sent?.nodes ?? Array(repeating: nil, count: open[chunk].items.count)
-            var sent = OpenChunk.Sent(nodes: nodes, at: open[chunk].sent?.at ?? now, stamp: stamp)
+            let first = open[chunk].sent
+            var sent = OpenChunk.Sent(nodes: nodes, at: first?.at ?? now, stamp: stamp, view: first?.view ?? view)
             for place in places where exchange(&sent.nodes[Int(place)], with: node) != nil {
                 open[chunk].repeated.insert(place)
             }
@@ -312,12 +319,16 @@ extension AskedOperation {
     /// Records an owner's answer for one child.
     ///
     /// - Returns: whether the answer is new. If so, the caller checks whether its registry shows it.
-    package mutating func heard(_ outcome: ChildOutcome, _ stamp: Stamp, chunk: UInt32, place: UInt8) -> Bool {
+    package mutating func heard(
+        _ outcome: ChildOutcome, _ stamp: Stamp, chunk: UInt32, place: UInt8, view: UInt64 = 0
+    ) -> Bool {
         guard phase == .asking, let position = position(of: chunk), Int(place) < open[position].items.count,
             open[position].items[Int(place)] == .waiting
         else { return false }
         var outcome = outcome
-        if case .failed(let fault) = outcome, fault.dependsOnNode, open[position].repeated.contains(place) {
+        if case .failed(let fault) = outcome, open[position].repeated.contains(place),
+            fault.dependsOnNode || (work.isStart && fault.dependsOnRegistry && open[position].sent?.view != view)
+        {
             outcome = .failed(afterEarlierRequest(fault))
         }
         open[position].items[Int(place)] = .unseen(outcome, stamp)

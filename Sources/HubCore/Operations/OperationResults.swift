@@ -59,6 +59,17 @@ package enum ChildFault: Hashable, Sendable {
             false
         }
     }
+
+    /// Whether this follows from the registry of the node that was asked. While the members change, registries differ,
+    /// so another node might have done the work.
+    var dependsOnRegistry: Bool {
+        switch self {
+        case .alreadyStarted, .unknown, .unknownParent, .refused: true
+        case .noOwner, .tooManyHops, .partitioned, .leaving, .overloaded, .duplicate, .startFailed, .deadlinePassed,
+            .rolledBack, .inDoubt:
+            false
+        }
+    }
 }
 
 package struct ChildAnswer: Equatable, Sendable {

@@ -15,7 +15,6 @@ struct PassedStarts: Equatable, Sendable {
     struct Start: Equatable, Sendable {
         var child: ChildID
         var kind: ProcessKind
-        var operation: RequestID
         var host: NodeName
         /// The stamp of the child's entry when the start was forwarded.
         var entry: Stamp
@@ -25,16 +24,21 @@ struct PassedStarts: Equatable, Sendable {
     var isEmpty: Bool { order.isEmpty }
 
     mutating func recent(of child: ChildID, at now: Instant) -> Start? {
+        forgetOld(at: now)
+        return starts.isEmpty ? nil : starts[child]
+    }
+
+    private mutating func forgetOld(at now: Instant) {
         while let first = order.first, first.until <= now || order.count >= Limits.passedStarts {
             order.removeFirst()
             if starts[first.child] == first { starts[first.child] = nil }
         }
-        return starts.isEmpty ? nil : starts[child]
     }
 
-    mutating func note(_ child: Child, of operation: RequestID, to host: NodeName, over entry: Stamp, at now: Instant) {
+    mutating func note(_ child: Child, to host: NodeName, over entry: Stamp, at now: Instant) {
+        forgetOld(at: now)
         let start = Start(
-            child: child.id, kind: child.kind, operation: operation, host: host, entry: entry,
+            child: child.id, kind: child.kind, host: host, entry: entry,
             until: now.advanced(by: Limits.passedStartTime))
         starts[child.id] = start
         order.append(start)

@@ -340,7 +340,8 @@ extension Registry {
     /// Returns what a new entry must remember: a tombstone's scope, or up to which time an earlier stop erased the
     /// child's saved states.
     private func history(after slot: Slot, for new: DesiredChild, isOwn: Bool) -> [DesiredExtra.History] {
-        guard new.isRunning else { return new.scope.map { [.scope($0)] } ?? [] }
+        if let scope = new.scope, !new.isRunning { return [.scope(scope)] }
+        guard new.isRunning else { return scope(of: slot) != nil || isWidened(slot) ? [.widened] : [] }
         let erased = erasedUntil(slot)
         let isChange = desired(of: slot) == .running && since(of: slot) == new.since
         return (isOwn || isChange) && erased > 0 ? [.erased(erased)] : []

@@ -81,12 +81,15 @@ extension Registry {
     /// The limits on which instances a tombstone ends and which saved states it erases, if it has any.
     func scope(of slot: Slot) -> StopScope? { if case .scope(let scope) = history(of: slot) { scope } else { nil } }
 
+    /// Whether the tombstone has replaced one with a scope, and so erases more than readers were first told.
+    func isWidened(_ slot: Slot) -> Bool { history(of: slot) == .widened }
+
     /// The time up to which the child's last stop erased states, as far as this node can tell; otherwise 0.
     func erasedUntil(_ slot: Slot) -> UInt64 {
         switch history(of: slot) {
         case .scope(let scope): scope.states
         case .erased(let time): time
-        case nil: desired(of: slot) == .stopped && !isAsleep(slot) ? erasure(of: slot).time : 0
+        case .widened, nil: desired(of: slot) == .stopped && !isAsleep(slot) ? erasure(of: slot).time : 0
         }
     }
 

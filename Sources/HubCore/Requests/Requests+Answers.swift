@@ -22,7 +22,7 @@ extension Requests {
                 missed.append(item.place)
             case .decided(let outcome, let stamp):
                 guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions),
-                    operation.heard(outcome, stamp, chunk: chunk, place: item.place)
+                    operation.heard(outcome, stamp, chunk: chunk, place: item.place, view: hub.view?.version ?? 0)
                 else { continue }
                 // Only its host knew this child, so no registry entry will announce the stop here. Report the erasure
                 // of its state now, because the caller must not find that state afterwards.

@@ -172,7 +172,7 @@ extension Requests {
                 request.leavesKeys = leavesKeys
                 request.origin = origin
             }
-            operation.noteAsked(owner, for: places, of: chunk, at: hub.now)
+            operation.noteAsked(owner, for: places, of: chunk, at: hub.now, view: hub.view?.version ?? 0)
             hub.send(.asked(request), to: owner)
         }
     }

@@ -89,7 +89,7 @@ package enum MembershipStatus: UInt8, Equatable, Sendable, CaseIterable {
     /// → unsure, leaving, left
     case serving = 1
     /// The node was paused for longer than the failure timeout. It serves nothing until a member confirms that it is
-    /// still in the view. → serving (perhaps under a new incarnation), leaving
+    /// still in the view. → serving (perhaps under a new incarnation), leaving, left (if its name is taken)
     case unsure = 2
     /// The node drains, then announces its departure. → left, unsure (while draining)
     case leaving = 3

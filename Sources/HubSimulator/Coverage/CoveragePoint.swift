@@ -60,7 +60,7 @@ package enum StatusStep: UInt8, CaseIterable, Sendable {
         case (.joining, .left): self = .joiningToLeft
         case (.serving, .unsure): self = .servingToUnsure
         case (.serving, .leaving): self = .servingToLeaving
-        case (.serving, .left): self = .servingToLeft
+        case (.serving, .left), (.unsure, .left): self = .servingToLeft  // its name is taken
         case (.unsure, .serving): self = .unsureToServing
         case (.unsure, .leaving): self = .unsureToLeaving
         case (.leaving, .unsure): self = .leavingToUnsure

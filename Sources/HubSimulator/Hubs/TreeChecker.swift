@@ -15,8 +15,6 @@ struct TreeChecker {
         /// If the id had a life before, the only hub that is sure to know this one, and so may start its children.
         var starter: Int?
         var isStopAsked = false
-        /// Until when a move that a caller has asked for may be under way.
-        var movesUntil: Time = 0
     }
 
     var lives: [Life] = []
@@ -99,12 +97,9 @@ extension HostedHub {
         case ..<5 where living.count < 30 && line.count < 4:
             if own.starter ?? bootNumber == bootNumber { startInTree(under: life, deadline) }
         case ..<6:
-            world.trees.lives[line.last ?? life].movesUntil = world.now + Time(deadline) + .seconds(2)
             move(root.id, to: nodeName(at: chance.index(below: world.plan.nodes)), deadline: deadline)
         case ..<8:
             change(own.id, metadata: ["of": .integer(Int64(lastOperation))], tags: ["\(life)"], deadline: deadline)
-        // Without faults, S9 allows no instance after a stop, but a stop does not wait for the hidden one of a move.
-        case _ where world.isCalm && world.now < root.movesUntil: break
         default: stopInTree(chance.below(2) == 0 ? life : line.last ?? life, deadline)
         }
     }

@@ -242,6 +242,16 @@ struct HubInspection {
         host.hub.complain(.orphan, "\(child) runs and is not desired (S11)")
     }
 
+    /// A node that may run only a few initializers at once can have more starts queued than fit into the bounds. The run
+    /// then goes on, and its last check accepts no such wait.
+    private func waitsForItsTurn(_ child: ChildID) -> Bool {
+        guard !hubs.isLastCheck,
+            all.contains(where: { $0.settings.parallelStarts < 16 && $0.machine.isBehindWithStart(of: child) })
+        else { return false }
+        hubs.hasQueuedStarts = true
+        return true
+    }
+
     /// Checks a child that should run: it has exactly one host, the right one, and all lookups name that host.
     private func checkDesired(_ child: ChildID, _ desiredEntry: Known, _ hosts: [(hub: HostedHub, epoch: Epoch)]) {
         if hosts.count > 1 {
@@ -251,7 +261,7 @@ struct HubInspection {
         guard desiredEntry.behaviour.isSteady, !all.contains(where: \.isAuthorityLost) else { return }
         let canRun = takers.contains { desiredEntry.behaviour.canRun(on: $0.seat) }
         guard let host = hosts.first else {
-            guard canRun, !hasRefusedArguments(child, on: takers[0]) else { return }
+            guard canRun, !hasRefusedArguments(child, on: takers[0]), !waitsForItsTurn(child) else { return }
             return takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)")
         }
         checkPlace(child, host.hub)
