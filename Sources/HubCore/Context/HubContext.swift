@@ -165,6 +165,15 @@ struct FormerMembers: Equatable, Sendable {
     var until = Instant.distantFuture
     /// The latest start that this node recalled from its store.
     var lastStart = Stamp.zero
+    /// Whether the cluster has gone on without this node, so that it need not wait.
+    var haveGoneOn = false
+    /// What the members in the store were last derived from.
+    var recorded: Recorded?
 
-    func areBack(at now: Instant) -> Bool { missing.isEmpty || now >= until }
+    struct Recorded: Equatable, Sendable {
+        let view: UInt64
+        let isOver: Bool
+    }
+
+    func areBack(at now: Instant) -> Bool { missing.isEmpty || haveGoneOn || now >= until }
 }

@@ -7,14 +7,27 @@
 // A *sweep* rechecks all children. The `.confirmation` timer begins one.
 
 extension HubMachine {
-    /// Hands the unsaved desired entries to the store.
+    /// Hands the unsaved desired entries and members to the store.
     mutating func record() {
-        guard hub.registry.hasUnrecorded else { return }
+        let members = takeMembersToRecord()
+        guard hub.registry.hasUnrecorded || members != nil else { return }
         var records = hub.registry.takeRecords()
+        records.members = members
         // If the store may have lost entries, this node writes those of the other nodes too.
         records.areForAll = sweep.recordsAll
         if sweep.stepsLeft == 0 { sweep.recordsAll = false }
         if !hasOtherStore { hub.step.record(records) }  // not to a store that differs from the members'
+    }
+
+    /// The members to wait for after a restart, if they may have changed. They include the former members until the
+    /// time for those is over, because this node may restart again before they are back.
+    private mutating func takeMembersToRecord() -> [NodeName]? {
+        guard hub.settings.registry.isRecorded, let version = hub.view?.version else { return nil }
+        let recorded = FormerMembers.Recorded(view: version, isOver: hub.now >= hub.formerMembers.until)
+        guard exchange(&hub.formerMembers.recorded, with: recorded) != recorded, let view = hub.view,
+            view[hub.node]?.service == .inService
+        else { return nil }
+        return (view.members.map(\.name) + (recorded.isOver ? [] : hub.formerMembers.missing)).sorted()
     }
 
     /// Loads the records that an earlier incarnation of this node stored.
@@ -46,11 +59,11 @@ extension HubMachine {
     /// Stops waiting for former members if another node runs a child from before the restart, because then the cluster
     /// did not restart as a whole. A newly started child does not wait, so it proves nothing.
     mutating func stopAwaitingFormerMembers(ifRunningElsewhere slot: Slot) {
-        guard !hub.formerMembers.missing.isEmpty, hub.registry.hasForeignCopy(slot),
+        guard !hub.formerMembers.areBack(at: hub.now), hub.registry.hasForeignCopy(slot),
             hub.registry.desired(of: slot) == .running,
             hub.registry.since(of: slot) <= hub.formerMembers.lastStart || hub.registry.isOnDemand(slot)
         else { return }
-        hub.formerMembers.missing = []
+        hub.formerMembers.haveGoneOn = true
         beginSweep()
     }
 }

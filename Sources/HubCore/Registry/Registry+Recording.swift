@@ -12,6 +12,8 @@ package struct DesiredRecords: Equatable, Sendable {
     package var horizon = Stamp.zero
     /// Whether this node must also write the entries of other nodes to a shared store, and not only its own.
     package var areForAll = false
+    /// The members to wait for after a restart, if they have changed.
+    package var members: [NodeName]?
 
     package init(desiredEntries: [DesiredChild] = [], forgotten: [DesiredKey] = [], horizon: Stamp = .zero) {
         self.desiredEntries = desiredEntries

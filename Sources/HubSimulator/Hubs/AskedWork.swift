@@ -299,8 +299,8 @@ extension HostedHub {
             // A child that ends by itself may be gone before the answer.
             if !Behaviour(kind).isSteady { return }
             // While the answer waited for others, the original or a later host may have died, or the instance may have
-            // lost a conflict, or its node may have shut it down.
-            if world.shutDown.contains(route.epoch) { return }
+            // lost a conflict, or its node may have ended it.
+            if world.cutShort.contains(route.epoch) { return }
             if work.bootNumbers != memberIncarnations() || world.isSuperseded(answer.child, route, on: self) { return }
             complain(.lookup, "\(answer.child) was started and readers do not see where (S12)")
         case .stopped:

@@ -133,7 +133,9 @@ extension HostedHub {
             }
             later(.durability(.merged(number, merged)), after: storeChance.within(0...(.milliseconds(2))))
         case .fenced(let instance, let isEmpty): post(.instanceFenced(instance, isEmpty: isEmpty))
-        case .outranked(let instance, let epoch): post(.instanceOutranked(instance, by: epoch))
+        case .outranked(let instance, let epoch):
+            world.cutShort.insert(instance.epoch)
+            post(.instanceOutranked(instance, by: epoch))
         case .outdated(let instance, let isErased): post(.instanceOutdated(instance, isErased: isErased))
         case .wake(let child): if rows[child] == nil { askToWake(child, mayStart: false, calledAt: now) }
         case .recovered(let ticket, let recovery): recovered(questions.removeValue(forKey: ticket), recovery)

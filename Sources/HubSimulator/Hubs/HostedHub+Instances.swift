@@ -114,7 +114,7 @@ extension HostedHub {
         switch order {
         case .stop(let order):
             world.stir(child, of: self.id)
-            if order.cause == .shutdown { world.shutDown.insert(id.epoch) }
+            if order.cause == .shutdown { world.cutShort.insert(id.epoch) }
         case .renew(let epoch): world.epochs.ordered(InstanceID(child: child, epoch: epoch), on: self)
         case .open(let order):
             let opened = InstanceID(child: child, epoch: order.epoch)

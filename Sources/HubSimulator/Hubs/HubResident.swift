@@ -212,7 +212,6 @@ extension HostedHub {
             )
         }
         self.view = view
-        if settings.registry.isRecorded, view[name]?.service == .inService { store.keep(view.members.map(\.name)) }
         viewChangedAt = world.now
         post(.viewChanged(view))
     }

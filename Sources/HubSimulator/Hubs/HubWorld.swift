@@ -35,8 +35,8 @@ final class HubWorld {
     private let areChildrenKept: Bool
     /// The children whose unsaved state an operator has asked to discard.
     var freshlyRestarted: Set<ChildID> = []
-    /// The instances that a leaving node has ended, because no other node took them in time.
-    var shutDown: Set<Epoch> = []
+    /// The instances that were ended with no successor ready: by a leaving node, or to take a higher epoch.
+    var cutShort: Set<Epoch> = []
     /// Whether the run uses the recommended production setup: entities on a shared database.
     let isRecommended: Bool
     let hasStops: Bool

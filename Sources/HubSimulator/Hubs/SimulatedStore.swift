@@ -74,13 +74,9 @@ final class SimulatedStore {
         for key in records.forgotten where known.desiredEntries[key.id]?.version == key.version {
             known.desiredEntries[key.id] = nil
         }
-        known.horizon = records.horizon
+        known.horizon = max(known.horizon, records.horizon)
+        known.members = records.members ?? known.members
         registry = known
-    }
-
-    func keep(_ members: [NodeName]) {
-        registry = registry ?? Registry()
-        registry?.members = members
     }
 
     var recalled: (records: DesiredRecords, members: [NodeName])? {

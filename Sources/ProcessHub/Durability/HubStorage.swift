@@ -91,12 +91,12 @@ extension HubStorage {
             }
         }
         for key in records.forgotten { write(.child(key.id), key.version.bytes) { [] } }
-        remember(horizon: records.horizon)
+        remember(members: records.members, horizon: records.horizon)
     }
 
     /// Persists the members to wait for after a full restart, and the *horizon*: the time up to which the registry's
     /// tombstones may have been collected.
-    func remember(members: [NodeName]? = nil, horizon: Stamp = .zero) {
+    private func remember(members: [NodeName]?, horizon: Stamp) {
         let news = memory.withLock { memory -> NodeRecord? in
             let now = NodeRecord(members: members ?? memory.members, horizon: max(horizon, memory.horizon))
             if now == memory { return nil }

@@ -259,7 +259,6 @@ extension HubRuntime {
         handler.signals.change { $0.members = Set(own.members.map(\.name)) }
         handler.see(own)
         durability.post(.viewChanged(own))  // Before the view can start any instance.
-        if own[calls.name]?.service == .inService { storage?.remember(members: own.members.map(\.name)) }
         driver.post(.viewChanged(own))
         // Post first: code that sees a new member may send a child there, so the machine must know the member.
         parts.state.withLock { $0.view = own }

@@ -63,6 +63,7 @@ final class HubCluster {
                 disk.desiredEntries[key.id] = nil
             }
             disk.horizon = records.horizon
+            disk.members = records.members ?? disk.members
         }
 
         enum State { case made, hidden, running, sealed, suspended, ending }
@@ -191,7 +192,6 @@ final class HubCluster {
             return member
         }
         for seer in seers ?? names where self[seer].isUp {
-            self[seer].disk.members = names
             let status: MembershipStatus = draining.contains(seer) ? .leaving : .serving
             var view = MemberView(
                 version: versions, node: seer, status: status, members: members, departures: departures)
