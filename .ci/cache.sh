@@ -75,7 +75,7 @@ prepare_build() {
 outdate_changed_targets() {
     local target folder others inputs same=""
     while read -r target folder others; do
-        inputs=$(listing "$folder" "$others" | digest)
+        inputs=$(listing "$folder" "$others" | awk '!/\.docc\//' | digest) # The compiler does not read the manual.
         if has_changed ".build/inputs/$target" "$inputs"; then
             find "$folder" -type f -exec touch {} + && echo "$inputs" > ".build/inputs/$target" || return
         else

@@ -16,6 +16,7 @@ extension Hosting {
         }
         updates[slot] = nil
         end(slot, .stopped, &hub)
+        hub.eraseState(of: child, succeededAt: start)
     }
 
     /// Forgets a child without an instance if its start has ended. Its failure or its own stop must not count for the
@@ -31,6 +32,19 @@ extension Hosting {
 }
 
 extension HubContext {
+    /// Erases the state of an instance whose id now has a kind without a state. That kind neither replaces the state nor
+    /// erases it at its stop, so a later start would get it.
+    fileprivate mutating func eraseState(of child: HostedChild, succeededAt start: Stamp) {
+        let id = registry.id(of: child.slot.slot)
+        guard settings.savedKinds != nil, !savesStop(of: id, child.slot.slot), restore.phase(of: id) == .open else {
+            return
+        }
+        // A node that was away may not have heard of still later starts, whose states must stay.
+        let wasAway = child.epoch.stamp < incarnationBegan || doubt(about: .resuming) != nil
+        let last = wasAway ? min(child.epoch.stamp.time, start.time - 1) : child.epoch.stamp.time
+        step.announce(.erased(StoppedChild(id, at: Stamp(erasingUpTo: last), kind: .standIn)))
+    }
+
     /// Whether the hosted child's start has ended, and its id has been started again.
     @inline(__always)
     func hasSuccessor(_ child: HostedChild) -> Bool { registry.hasSuccessor(child.start, of: child.slot.slot) }

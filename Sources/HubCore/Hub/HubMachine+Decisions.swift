@@ -78,7 +78,7 @@ extension HubMachine {
             if refuser != hub.node { pass(.start([item], existing), to: refuser, request, place, &toForward) }
             return
         }
-        let decider = host ?? serialize(item, found, request, owner: owner)
+        let decider = host ?? serialize(&item, found, request, owner: owner)
         guard decider == hub.node else {
             pass(.start([item], existing), to: decider, request, place, &toForward)
             return
@@ -105,7 +105,7 @@ extension HubMachine {
     ///
     /// - Returns: the node that decides the start; `nil` if its requester must retry.
     private mutating func serialize(
-        _ item: StartItem, _ found: Registry.Found, _ request: OperationRequest, owner: NodeName
+        _ item: inout StartItem, _ found: Registry.Found, _ request: OperationRequest, owner: NodeName
     ) -> NodeName? {
         let (child, isPlaced) = (item.child, !item.placedOn.isEmpty)
         let isBound = isPlaced || !child.requires.isEmpty || child.link != nil || request.namesOwners
@@ -113,19 +113,21 @@ extension HubMachine {
             isPlaced ? !hub.isRunning(found) : hub.needsOrder(child, found, isSpeculative: request.isSpeculative)
         else { return owner }
         let entry = found.slot.map { hub.registry.stamp(of: $0) } ?? .zero
-        // After two hops, the start may be coming back from the first one's recipient.
-        if request.hops < 2, let first = passedStarts.recent(of: child.id, at: hub.now), first.entry == entry,
-            hub.view?.contains(first.host) == true
+        if let first = passedStarts.recent(of: child.id, at: hub.now), first.entry == entry,
+            first.host != owner || first.kind != child.kind, hub.view?.contains(first.host) == true,
+            !hub.candidates.takers(of: first.kind, requires: [:]).isEmpty
         {
-            if first.kind != child.kind {
-                // Even the same member may not get the two in order, because it passes on a kind that it lacks.
-                if !hub.candidates.takers(of: first.kind, requires: [:]).isEmpty { return nil }
-            } else if !hub.candidates.lacks(first.kind, first.host), first.host != owner {
+            let isRepeat = first.operation == request.operation
+            guard isRepeat || first.differsOnlyInNodes(from: item) else { return nil }
+            // A repeat that has been forwarded is coming back from that member.
+            if !isRepeat || request.hops == 0, !hub.candidates.lacks(first.kind, first.host) {
+                // With the first one's nodes, that member decides both, in whichever order they arrive.
+                item.placedOn = first.item.placedOn
                 return first.host
             }
         }
         if owner != hub.node, isBound || hub.candidates.avoids(child.kind, hub.node) {
-            passedStarts.note(child, to: owner, over: entry, at: hub.now)
+            passedStarts.note(item, of: request.operation, to: owner, over: entry, at: hub.now)
         }
         return owner
     }

@@ -270,9 +270,9 @@ extension HubMachine {
         let isDesired = hub.registry.desired(of: slot) == .running
         let endsStart =
             isDesired && !hasSuccessor && (isReregistered || stop?.ends(startOf: starter, since: since) != false)
-        // A scoped tombstone has come meanwhile, and spares this state. Its copies would stop the id's next start.
+        // Another tombstone has come meanwhile, and spares this state. Its copies would stop the id's next start.
         let isSpared =
-            !hub.settings.sharesStore && hub.registry.scope(of: slot) != nil && since <= instance.epoch.stamp
+            !hub.settings.sharesStore && hub.registry.desired(of: slot) == .stopped && since <= instance.epoch.stamp
             && hub.registry.erasedUntil(slot) < scope.states
         if endsStart || isSpared {
             hub.finishStop(of: slot, stop?.cause, scope, askedAt: stop?.askedAt ?? .zero)

@@ -65,5 +65,5 @@ package struct MembershipSettings: Hashable, Sendable {
     package var pauseTime: Duration { suspicionMinimum }
 
     /// How long the view waits for the next incarnation of a member that was declared dead but is still connected.
-    var renewalTime: Duration { max(settleTime * 3, leastRenewalTime) }
+    package var renewalTime: Duration { max(settleTime * 3, leastRenewalTime) }
 }

@@ -327,7 +327,8 @@ extension AskedOperation {
         else { return false }
         var outcome = outcome
         if case .failed(let fault) = outcome, open[position].repeated.contains(place),
-            fault.dependsOnNode || (work.isStart && fault.dependsOnRegistry && open[position].sent?.view != view)
+            fault.dependsOnNode
+                || (work.isStart && !work.isSpeculative && fault.dependsOnRegistry && open[position].sent?.view != view)
         {
             outcome = .failed(afterEarlierRequest(fault))
         }

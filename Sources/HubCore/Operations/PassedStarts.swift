@@ -13,12 +13,21 @@ struct PassedStarts: Equatable, Sendable {
     private var order: Deque<Start> = []
 
     struct Start: Equatable, Sendable {
-        var child: ChildID
-        var kind: ProcessKind
+        var item: StartItem
+        var operation: RequestID
         var host: NodeName
         /// The stamp of the child's entry when the start was forwarded.
         var entry: Stamp
         var until: Instant
+
+        var child: ChildID { item.child.id }
+        var kind: ProcessKind { item.child.kind }
+
+        /// Whether a strategy has placed both starts, and nothing else would give them different owners.
+        func differsOnlyInNodes(from other: StartItem) -> Bool {
+            [item, other].allSatisfy { !$0.placedOn.isEmpty && $0.child.link == nil } && kind == other.child.kind
+                && item.child.requires == other.child.requires
+        }
     }
 
     var isEmpty: Bool { order.isEmpty }
@@ -35,12 +44,15 @@ struct PassedStarts: Equatable, Sendable {
         }
     }
 
-    mutating func note(_ child: Child, to host: NodeName, over entry: Stamp, at now: Instant) {
+    mutating func note(
+        _ item: StartItem, of operation: RequestID, to host: NodeName, over entry: Stamp, at now: Instant
+    ) {
         forgetOld(at: now)
-        let start = Start(
-            child: child.id, kind: child.kind, host: host, entry: entry,
-            until: now.advanced(by: Limits.passedStartTime))
-        starts[child.id] = start
+        var item = item
+        item.child.arguments = []  // They may be large.
+        let until = now.advanced(by: Limits.passedStartTime)
+        let start = Start(item: item, operation: operation, host: host, entry: entry, until: until)
+        starts[start.child] = start
         order.append(start)
     }
 }

@@ -61,7 +61,11 @@ package enum Reconciler {
             highest = (epoch, duplicate.copy.version > 0)
         }
         guard let highest else { return nil }
-        let isElsewhere = child.duplicates.contains { $0.copy.status.hostsChild && $0.copy.epoch >= highest.epoch }
+        let isElsewhere = child.duplicates.contains { duplicate in
+            // The record of a later move may be all that this node can see of the child.
+            let hasMovedOn = if case .moved = duplicate.copy.status { true } else { false }
+            return (duplicate.copy.status.hostsChild || hasMovedOn) && duplicate.copy.epoch >= highest.epoch
+        }
         return isElsewhere ? nil : highest
     }
 

@@ -66,7 +66,7 @@ struct DesiredExtra: Equatable, Sendable {
         case scope(StopScope)
         /// This node started the child after a stop, which had erased the saved states up to this time.
         case erased(UInt64)
-        /// The entry is a tombstone without a scope, and has replaced one that had a scope.
+        /// The entry is a tombstone without a scope, and has replaced another tombstone.
         case widened
     }
 }

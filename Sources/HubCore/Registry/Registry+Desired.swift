@@ -341,7 +341,9 @@ extension Registry {
     /// child's saved states.
     private func history(after slot: Slot, for new: DesiredChild, isOwn: Bool) -> [DesiredExtra.History] {
         if let scope = new.scope, !new.isRunning { return [.scope(scope)] }
-        guard new.isRunning else { return scope(of: slot) != nil || isWidened(slot) ? [.widened] : [] }
+        guard new.isRunning else {
+            return desired(of: slot) == .stopped && !isAsleep(slot) && new.stopReason != .sleep ? [.widened] : []
+        }
         let erased = erasedUntil(slot)
         let isChange = desired(of: slot) == .running && since(of: slot) == new.since
         return (isOwn || isChange) && erased > 0 ? [.erased(erased)] : []

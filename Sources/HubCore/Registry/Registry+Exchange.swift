@@ -137,7 +137,7 @@ extension Registry {
         guard !round.isIncomplete else { return abandonRound(peerIndex, at: now) }
         guard hasSlice(of: peerIndex, upTo: round.sliceTarget) else { return }
         peers[peerIndex].round = nil
-        resolveVacancies(of: peers[peerIndex].incarnation, before: round.number)
+        resolveVacancies(of: peerIndex, after: round.number, theirs.slices, at: now)
         actions.append(.send(message(.completed(round: round.number, horizon: round.horizon)), to: name))
         complete(peerIndex, horizon: theirs.horizon, position: round.position, at: now, into: &actions)
     }

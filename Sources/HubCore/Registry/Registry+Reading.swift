@@ -81,7 +81,7 @@ extension Registry {
     /// The limits on which instances a tombstone ends and which saved states it erases, if it has any.
     func scope(of slot: Slot) -> StopScope? { if case .scope(let scope) = history(of: slot) { scope } else { nil } }
 
-    /// Whether the tombstone has replaced one with a scope, and so erases more than readers were first told.
+    /// Whether the tombstone has replaced another, and so may erase more than readers were first told.
     func isWidened(_ slot: Slot) -> Bool { history(of: slot) == .widened }
 
     /// The time up to which the child's last stop erased states, as far as this node can tell; otherwise 0.

@@ -25,6 +25,12 @@ struct Vacancy: Equatable, Sendable {
     var isAsked = false
 }
 
+/// How much of each member's slice a vacancy's host had at an exchange.
+struct AwaitedSlices: Equatable, Sendable {
+    var round: UInt64
+    var slices: [SliceSummary]
+}
+
 extension Registry {
     /// Takes a copy out of a member's slice. If the member had moved the child, the target is its last host.
     mutating func vacate(copyAt index: UInt32, of slot: Slot, at now: Instant) {
@@ -124,7 +130,33 @@ extension Registry {
 
     func hasVacancies(of host: Incarnation) -> Bool { vacancies.contains { $0.host == host } }
 
-    /// Resolves a host's vacancies after exchange `round` completed, or after the host left.
+    /// Resolves a host's vacancies after an exchange, unless it knew of other members' copies that have not arrived here.
+    /// It may have moved a child to one of them, and dropped the record of that move before this node saw it.
+    mutating func resolveVacancies(of host: Int, after round: UInt64, _ known: [SliceSummary], at now: Instant) {
+        let earlier = exchange(&peers[host].awaitedSlices, with: nil)
+        guard hasVacancies(of: peers[host].incarnation) else { return }
+        // The earlier numbers are enough, and in a busy cluster the latest ones may never be reached.
+        if let earlier, hasSlices(upTo: earlier.slices) {
+            resolveVacancies(of: peers[host].incarnation, before: earlier.round)
+        } else if let earlier {
+            peers[host].awaitedSlices = earlier
+        }
+        if hasSlices(upTo: known) { return resolveVacancies(of: peers[host].incarnation, before: round) }
+        guard hasVacancies(of: peers[host].incarnation) else { return }
+        peers[host].awaitedSlices = peers[host].awaitedSlices ?? AwaitedSlices(round: round, slices: known)
+        peers[host].roundDue = min(peers[host].roundDue, now.advanced(by: settings.resend))
+    }
+
+    private func hasSlices(upTo summaries: [SliceSummary]) -> Bool {
+        summaries.allSatisfy { summary in
+            guard let index = peer(summary.hubBoot.incarnation), peers[index].isMember,
+                peers[index].birth == summary.hubBoot.birth
+            else { return true }
+            return hasSlice(of: index, upTo: summary.number)
+        }
+    }
+
+    /// Resolves a host's vacancies that are older than exchange `round`, or all of them after the host has left.
     mutating func resolveVacancies(of host: Incarnation, before round: UInt64 = .max) {
         guard hasVacancies(of: host) else { return }
         let passed = vacancies.filter { $0.host == host && $0.after < round }

@@ -63,6 +63,8 @@ struct RegistryPeer: Equatable, Sendable {
     var round: ExchangeRound?
     /// How many exchanges in a row were abandoned while a wake or a takeover waited for them.
     var abandonedRounds = 0
+    /// What must arrive before this peer's vacancies are resolved.
+    var awaitedSlices: AwaitedSlices?
     /// The exchange that the peer started.
     var answered: Answered?
     var roundDue: Instant

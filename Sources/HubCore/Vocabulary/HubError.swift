@@ -77,8 +77,7 @@ extension HubError {
             case alreadyStarted
             case startFailed
             case internalFault
-            case noChildren
-            case noOwner
+            case noOwner = 35  // 2.0 has a code with the number before.
             case rolledBack
             case missingNodes
             case unknownNode
@@ -176,8 +175,6 @@ extension HubError {
         public static let startFailed = Code(.startFailed)
         /// An internal invariant was violated. Please report this as a bug.
         public static let internalFault = Code(.internalFault)
-        /// No longer thrown: a start or a stop of no children has an empty result.
-        public static let noChildren = Code(.noChildren)
         /// No member of the hub can run the child.
         public static let noOwner = Code(.noOwner)
         /// The child's start was rolled back because other children in the request failed to start.

@@ -243,7 +243,10 @@ extension Judge {
         }
         for leaving in observations[node.seat].leavings {
             let since = max(leaving.since, node.runsSince)
-            let bound = leaving.inGoodOrder ? Time.milliseconds(50) : bounds.settled
+            // The view waits longer for a node that lives, because that may be taking a new incarnation.
+            let lives = owners[leaving.incarnation].map { observations[$0].isRunning } ?? false
+            let renewal = lives ? Time(plan.conditions.membership.renewalTime) : 0
+            let bound = leaving.inGoodOrder ? Time.milliseconds(50) : max(bounds.settled, renewal)
             guard now - since > bound + .seconds(1) else { continue }
             fail(
                 .settling, node.seat, "\(leaving.incarnation) is gone for \(Plan.span(now - since)) and in the view",

@@ -27,8 +27,8 @@ final class HubWorld {
     @exclusivity(unchecked) var areSidesSet = false
     /// Callers ask for nothing more.
     @exclusivity(unchecked) var isClosing = false
-    /// A check has found a child that waits in a queue of starts.
-    var hasQueuedStarts = false
+    /// A check has found a child that waits for longer than the bounds allow, with a reason.
+    var hasLongWait = false
     var isLastCheck = false
     /// Some wall clock jumps or is far off.
     let hasJumps: Bool

@@ -63,6 +63,8 @@ final class SimulatedNode {
     @exclusivity(unchecked) var hasLeft = false
     /// The process exits because its name is taken. A real process has a distinct exit code for this.
     @exclusivity(unchecked) var gaveWay = false
+    /// When the simulator ended this twin, which had won its name.
+    var twinEndedAt: Time = -1
     /// A leave was requested, but may not have been delivered yet.
     @exclusivity(unchecked) var isAskedToLeave = false
     /// A restart is pending until the process has left.

@@ -67,7 +67,9 @@ package struct SupervisionModel {
 
     /// Whether the id may be in a pause between two failures, or may have given up.
     private func hasFailed(_ id: String, before time: Time) -> Bool {
-        instances[id]?.last { $0.ran ?? .max < time }?.hasFailed == true
+        let earlier = instances[id]?.filter { $0.ran ?? .max < time } ?? []
+        // A node that returns may briefly run an instance of a start that has ended.
+        return earlier.last?.hasFailed == true || earlier.last { mayRun($0, in: time...time) }?.hasFailed == true
     }
 
     // MARK: - Answers

@@ -242,13 +242,20 @@ struct HubInspection {
         host.hub.complain(.orphan, "\(child) runs and is not desired (S11)")
     }
 
-    /// A node that may run only a few initializers at once can have more starts queued than fit into the bounds. The run
-    /// then goes on, and its last check accepts no such wait.
-    private func waitsForItsTurn(_ child: ChildID) -> Bool {
-        guard !hubs.isLastCheck,
-            all.contains(where: { $0.settings.parallelStarts < 16 && $0.machine.isBehindWithStart(of: child) })
-        else { return false }
-        hubs.hasQueuedStarts = true
+    /// Two waits can outlast the bounds: in the queue of a node that may run only a few initializers at once, and for a
+    /// node that had a temporary child, and never became a member here. The run then goes on, and its last check accepts
+    /// neither.
+    private func isInLongWait(_ child: ChildID) -> Bool {
+        let waits = all.contains { hub in
+            (hub.settings.parallelStarts < 16 && hub.machine.isBehindWithStart(of: child))
+                || hub.inspect { machine in
+                    guard let slot = machine.registry.peek(child) else { return false }
+                    return machine.registry.restart(of: slot) == .temporary
+                        && machine.registry.copies(of: slot).contains { hub.view?.contains($0.node) == false }
+                }
+        }
+        guard waits, !hubs.isLastCheck else { return false }
+        hubs.hasLongWait = true
         return true
     }
 
@@ -261,7 +268,7 @@ struct HubInspection {
         guard desiredEntry.behaviour.isSteady, !all.contains(where: \.isAuthorityLost) else { return }
         let canRun = takers.contains { desiredEntry.behaviour.canRun(on: $0.seat) }
         guard let host = hosts.first else {
-            guard canRun, !hasRefusedArguments(child, on: takers[0]), !waitsForItsTurn(child) else { return }
+            guard canRun, !hasRefusedArguments(child, on: takers[0]), !isInLongWait(child) else { return }
             return takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)")
         }
         checkPlace(child, host.hub)

@@ -98,14 +98,14 @@ extension Judge {
         let latest = processes.map(\.runsSince).max() ?? start
         let quietSince = max(start, latest, world.troubledUntil)
         guard quietSince + max(Plan.twinDecided, bounds.agreement) <= world.now else { return }
-        let running = processes.count(where: \.isRunning)
-        guard running == 1 else {
+        let running = processes.count { $0.isRunning || $0.twinEndedAt >= start }
+        guard running == 1 || processes.count(where: \.isRunning) == 1 else {
             return fail(
                 .identity, seat, "\(running) processes run under the name \(world.nodes[seat].name) (S14)",
                 at: world.now)
         }
         for process in processes where !process.isRunning && observations[process.seat].endedAt >= start {
-            guard process.gaveWay else {
+            guard process.gaveWay || process.twinEndedAt >= start else {
                 return fail(.identity, process.seat, "ended, and not because its name is taken (S14)", at: world.now)
             }
         }

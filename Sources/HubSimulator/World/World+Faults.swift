@@ -114,6 +114,7 @@ extension World {
         if nodes[twin].isRunning {
             disturb(until: now)
             crash(nodes[twin], .stopped, backAfter: nil)
+            nodes[twin].twinEndedAt = now
         }
         if plan.nodes > seat, nodes[seat].hasLeft { start(seat) }
     }

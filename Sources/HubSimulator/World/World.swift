@@ -123,8 +123,8 @@ package final class World {
             quiet = judge.calmSince
             run(until: quiet + max(judge.bounds.agreement, hubs == nil ? 0 : judge.bounds.hubs) + .seconds(1))
         } while violation == nil && judge.calmSince > quiet
-        for _ in 0..<18 where violation == nil && hubs?.hasQueuedStarts == true {
-            hubs?.hasQueuedStarts = false
+        for _ in 0..<18 where violation == nil && hubs?.hasLongWait == true {
+            hubs?.hasLongWait = false
             run(until: now + .seconds(10))
             judge.checkHubs(self)
         }

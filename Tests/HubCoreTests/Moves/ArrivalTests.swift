@@ -25,4 +25,18 @@ struct ArrivalTests {
         #expect(order(source: .moved(to: "b", epoch(2))) == .activate(isRestored: false))
         #expect(order(source: .active) == .nothing)
     }
+
+    @Test("a former target does not start a child that has moved on, although it cannot hear the first source")
+    func movedOn() {
+        let first = DuplicateActivation(node: "a", copy: .init(epoch: epoch(1), status: .moved(to: "b", epoch(2))))
+        let later = DuplicateActivation(node: "c", copy: .init(epoch: epoch(3), status: .moved(to: "d", epoch(4))))
+        let orders = [[first], [first, later]].map { duplicates in
+            Reconciler.order(
+                for: ChildFacts(
+                    node: "b", desiredEntry: .running(.permanent, isNew: false), owner: "d", own: .nothing,
+                    duplicates: duplicates, serves: true, acceptsMoves: true, mayStart: true, mayResume: true,
+                    movesToOwner: true))
+        }
+        #expect(orders == [.begin(.move, epoch: epoch(2)), .nothing])
+    }
 }

@@ -137,6 +137,32 @@ struct VacancyTests {
         #expect(!waits("a", in: &world))
     }
 
+    @Test("a child is awaited until the copies that its last host knows of have arrived (S3)")
+    func missedMove() throws {
+        var settings = RegistrySettings()
+        (settings.messageRows, settings.windowRows) = (4, 8)
+        var world = RegistryWorld(3, settings: settings)
+        world.faults.delay = 5_000_000...5_000_000
+        world.meet()
+        world.run(for: .seconds(2))
+        let others = (0..<200).map { ChildID("c\($0)") }
+        for child in others + ["a"] { world.start(child, on: 0) }
+        world.run(for: .seconds(10))
+        world.cuts = [[1, 2]]
+        world.act(2) { registry, now, _ in
+            for slot in (others + ["a"]).compactMap({ registry.slot(of: $0) }) {
+                registry.set(HubCore.Copy(epoch: registry.mintEpoch(at: now), status: .active), of: slot)
+            }
+        }
+        world.run(for: .milliseconds(600))
+        letGo("a", in: &world)
+        world.run(for: .milliseconds(20))
+        let slot = try #require(world.slot("a", on: 1))
+        try #require(world.nodes[1].copies(of: slot).isEmpty)
+        for _ in 0..<1_000 where waits("a", in: &world) { world.run(for: .milliseconds(5)) }
+        #expect(!waits("a", in: &world) && world.nodes[1].copies(of: slot).map(\.node) == ["n2"])
+    }
+
     @Test("the number of vacancies is bounded (S16)")
     func bounded() {
         let children = (0..<(Limits.vacancies + 100)).map { ChildID("c\($0)") }
