@@ -125,8 +125,8 @@ extension HostedHub {
         guard let number = places[id], let instance = instances[number] else { return order.refusal.map(report) ?? () }
         switch (order, instance.life.phase) {
         case (.stop(let order), .hidden) where order.cause == .shutdown: leaveBehind(child)
-        // Between the commit and the opening, the hidden instance is the one that a stop ends.
-        case (.stop, .hidden) where isStopped(child): world.calls.beginsAnew(child, on: self)
+        // During a move or a restart, a stop ends the instance that is to get the state.
+        case (.stop, let phase) where phase != .serving && isStopped(child): world.calls.beginsAnew(child, on: self)
         case (.stop(let order), .serving):
             if isForgotten(by: order, instance) { world.calls.beginsAnew(child, on: self) }
             if instance.checker.isSealed, case .superseded(_?) = order.cause { world.calls.dropped(child, on: self) }
