@@ -146,7 +146,7 @@ extension HubMachine {
     }
 
     /// The node that decides a change. A restart goes to the host, because a cordoned node keeps children that other
-    /// nodes own.
+    /// nodes own. So does a change of the entry, which could otherwise undo an update that the host has just recorded.
     private mutating func decider(of item: ChangeItem) -> NodeName? {
         let found = hub.registry.find(item.child)
         if item.isRestart, let slot = found.slot {
@@ -157,6 +157,12 @@ extension HubMachine {
                 // After a trap, only the host knows whether it has ended the child's penalty.
                 if member.service == .damped || (host != hub.node && !hub.traps.isEmpty) { return host }
             }
+        }
+        // A host that runs 2.0 would pass the change back. An entity has no arguments to update.
+        if !item.isRestart, hub.isRunning(found), let slot = found.slot, hub.registry.start(of: slot) != .zero,
+            let host = host(of: slot), hub.registry.knowsStarts(host)
+        {
+            return host
         }
         return hub.ownerOrRefuser(of: item.child, found, kind: nil)
     }

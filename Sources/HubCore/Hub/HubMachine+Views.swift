@@ -27,9 +27,11 @@ extension HubMachine {
         let old = hub.view
         hub.view = view
         let hasFlapping = view.members.contains { $0.service == .damped && !$0.isClosed }
-        for member in old?.members ?? [] where !view.contains(member.name) {
+        for member in old?.members ?? [] where view[member.name]?.incarnation != member.incarnation {
             // A member that left may have moved children away, and their new hosts may not have reported them yet.
-            if view.departure(of: member.name, member.incarnation) == .left { delayFailovers(by: Limits.settleTime) }
+            if !view.contains(member.name), view.departure(of: member.name, member.incarnation) == .left {
+                delayFailovers(by: Limits.settleTime)
+            }
             // A member that keeps dropping out does not know that placement skips it, and still claims the ids that it
             // would own. Wait longer, so that it acts first.
             if hasFlapping { delayFailovers(by: Limits.settleTime * 2) }

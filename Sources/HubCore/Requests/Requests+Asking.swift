@@ -195,15 +195,17 @@ extension Requests {
             ? "a member runs ProcessHub 1.6, which has no updates: upgrade it first" : nil
     }
 
-    /// Whether to retry a start at its former owner. That node may have begun it unknown to the others, and the new
-    /// owner would then make a second instance. If it has not begun, it forwards the start.
+    /// Whether to retry a start or a stop at its former owner. That node may have begun it unknown to the others. The new
+    /// owner would then make a second instance, or find nothing to stop. If it has not begun, it forwards the request.
     private func asksFormerOwner(
         _ operation: AskedOperation, _ index: Int, on node: NodeName, since: Instant, _ hub: inout HubContext
     ) -> Bool {
+        guard since.duration(to: hub.now) < Limits.formerOwnerTimeout, hub.view?.contains(node) == true else {
+            return false
+        }
+        if case .stop = operation.work { return true }
         // A rollback goes to the new owner, and stops only what that owner has recorded.
-        guard case .start(let children, _) = operation.work, !operation.work.rollsBack,
-            since.duration(to: hub.now) < Limits.formerOwnerTimeout, hub.view?.contains(node) == true
-        else { return false }
+        guard case .start(let children, _) = operation.work, !operation.work.rollsBack else { return false }
         let found = hub.registry.find(children[index].id)
         // A hash owner that lacks the kind knows where it has forwarded the start.
         if hub.startsAtHashOwner(children[index], found, isSpeculative: operation.work.isSpeculative) { return true }

@@ -525,7 +525,7 @@ package enum Limits {
     package static let lateRequest: Duration = .milliseconds(400)
     /// The retry delay of an unanswered operation request.
     package static let operationRetry: Duration = .milliseconds(500)
-    /// How long a start is repeated to the member that first got it, although the owner has changed.
+    /// How long a start or a stop is repeated to the member that first got it, although the owner has changed.
     package static let formerOwnerTimeout: Duration = .seconds(3)
     /// Messages queued for the driver's next batch. Further ones are dropped, which the protocols tolerate.
     package static let waitingMessages = 4_096

@@ -39,6 +39,10 @@ final class HistoryRecorder {
         history.operations[index].answered = hub.world.now
     }
 
+    func isBeingStopped(_ id: ChildID, at now: Time) -> Bool {
+        history.operations.contains { $0.id == id.rawValue && $0.verb == .stop && $0.answered >= now }
+    }
+
     func fired(_ watch: OpenWatch, on hub: HostedHub) {
         guard let index = operations[Key(watch.id.producer.time, watch.start.child, on: hub)] else { return }
         history.operations[index].fired.append(hub.world.now)

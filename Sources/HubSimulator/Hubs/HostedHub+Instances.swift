@@ -150,7 +150,9 @@ extension HostedHub {
 
     /// Excuses the loss of a state that the hub kept between two instances, if a running instance would lose it too.
     func excuseDroppedState(of child: ChildID) {
-        if isStopped(child) || settings.migration is ColdSwap || world.freshlyRestarted.contains(child) {
+        // The id may have been started again while its stop waits for the instance.
+        let isStopped = isStopped(child) || world.recorder?.isBeingStopped(child, at: world.now) == true
+        if isStopped || settings.migration is ColdSwap || world.freshlyRestarted.contains(child) {
             world.calls.beginsAnew(child, on: self)
         }
         if isDraining || isLeaving { leaveBehind(child) }

@@ -30,6 +30,16 @@ struct Possibilities {
         /// Whether it is a start that may have been visible for a while, and has then failed or been overtaken.
         var isUndone: Bool { operation.spec != nil && [.startFailed, .unknownProcess].contains(operation.answer) }
 
+        /// Whether a process has ended by itself. That is a stop which nobody awaits.
+        var isOwnStop: Bool {
+            operation.verb == .stop && operation.answer == .unknown && operation.answered == operation.asked
+        }
+
+        /// Whether it came after the other one, and before all nodes knew of that.
+        func follows(_ other: Step) -> Bool {
+            (other.operation.asked...other.doubt.upperBound).contains(operation.asked)
+        }
+
         func mayHold(in other: Span) -> Bool { span.lowerBound <= other.upperBound && over >= other.lowerBound }
     }
 
@@ -92,6 +102,8 @@ struct Possibilities {
             guard let spec = later.spec else {
                 return later.verb == .stop && later.answer == .done || later.isCalm && later.answer == .unknownProcess
             }
+            // A process that ends on one side leaves the other side's process of that id alone.
+            if !later.isCalm, self[step.id].contains(where: { $0.isOwnStop && $0.follows(later) }) { return false }
             // During unrest, a start that keeps may have met an older one of its own kind.
             let isOtherKind = later.isCalm && spec.kind != step.spec?.kind ?? spec.kind
             return later.answer == .done && (spec.existing == .refuse || isOtherKind)
