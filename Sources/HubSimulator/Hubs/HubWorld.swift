@@ -29,7 +29,9 @@ final class HubWorld {
     @exclusivity(unchecked) var isClosing = false
     /// A check has found a child that waits for longer than the bounds allow, with a reason.
     var hasLongWait = false
-    var isLastCheck = false
+    /// Since when each such child has waited.
+    var longWaits: [HubChild: Time] = [:]
+    var allowsLongWaits = true
     /// Some wall clock jumps or is far off.
     let hasJumps: Bool
     private let areChildrenKept: Bool

@@ -243,8 +243,8 @@ struct HubInspection {
     }
 
     /// Two waits can outlast the bounds: in the queue of a node that may run only a few initializers at once, and for a
-    /// node that had a temporary child, and never became a member here. The run then goes on, and its last check accepts
-    /// neither.
+    /// node that had a temporary child, and never became a member here. The run then goes on, and each child gets two
+    /// minutes.
     private func isInLongWait(_ child: ChildID) -> Bool {
         let waits = all.contains { hub in
             (hub.settings.parallelStarts < 16 && hub.machine.isBehindWithStart(of: child))
@@ -254,9 +254,11 @@ struct HubInspection {
                         && machine.registry.copies(of: slot).contains { hub.view?.contains($0.node) == false }
                 }
         }
-        guard waits, !hubs.isLastCheck else { return false }
+        guard waits, hubs.allowsLongWaits else { return false }
+        let since = hubs.longWaits[HubChild(hub: id, child: child)] ?? world.now
+        hubs.longWaits[HubChild(hub: id, child: child)] = since
         hubs.hasLongWait = true
-        return true
+        return world.now - since < .seconds(120)
     }
 
     /// Checks a child that should run: it has exactly one host, the right one, and all lookups name that host.
@@ -271,6 +273,7 @@ struct HubInspection {
             guard canRun, !hasRefusedArguments(child, on: takers[0]), !isInLongWait(child) else { return }
             return takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)")
         }
+        hubs.longWaits[HubChild(hub: id, child: child)] = nil
         checkPlace(child, host.hub)
         checkState(child, host.hub)
         // Only a draining node must give up its children. One that is damped for flapping keeps them.

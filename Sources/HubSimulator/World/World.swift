@@ -128,7 +128,8 @@ package final class World {
             run(until: now + .seconds(10))
             judge.checkHubs(self)
         }
-        hubs?.isLastCheck = true
+        // The last check accepts none, unless queued moves have kept bringing new ones.
+        hubs?.allowsLongWaits = hubs?.hasLongWait == true
         judge.finish(self)
     }
 
