@@ -66,7 +66,7 @@ extension HubMachine {
         let named = item
         var item = item
         if request.namesOwners, item.child.link == nil { item.placedOn = [] }
-        let host = existing == .update ? host(toUpdate: found) : nil
+        let host = existing == .update ? host(toUpdate: found) : hostsSupervised(found) ? hub.node : nil
         guard let owner = host ?? hub.decider(of: named, found) else {
             if hub.isAway(named, found) {
                 waitForNodes(of: item, found, existing, request, place, &toForward)
@@ -89,6 +89,14 @@ extension HubMachine {
         } else {
             start(item, found, existing, request, place)
         }
+    }
+
+    /// Whether a supervised child runs here, or is about to. This node then decides a second start of it, because its
+    /// owner may not have heard of the first.
+    private mutating func hostsSupervised(_ found: Registry.Found) -> Bool {
+        guard hub.isRunning(found), let slot = found.slot, let child = hosting.children[slot] else { return false }
+        return child.start != .zero && child.start == hub.registry.start(of: slot) && child.arriving == nil
+            && child.leaving?.isCommitted != true
     }
 
     /// Opens the table entry that keeps this request's answers, so that a retry gets the same ones.

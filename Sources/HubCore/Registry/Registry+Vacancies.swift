@@ -132,7 +132,7 @@ extension Registry {
 
     /// Resolves a host's vacancies after an exchange, unless it knew of other members' copies that have not arrived here.
     /// It may have moved a child to one of them, and dropped the record of that move before this node saw it.
-    mutating func resolveVacancies(of host: Int, after round: UInt64, _ known: [SliceSummary], at now: Instant) {
+    mutating func resolveVacancies(of host: Int, after round: UInt64, _ theirs: [SliceSummary], at now: Instant) {
         let earlier = exchange(&peers[host].awaitedSlices, with: nil)
         guard hasVacancies(of: peers[host].incarnation) else { return }
         // The earlier numbers are enough, and in a busy cluster the latest ones may never be reached.
@@ -141,6 +141,8 @@ extension Registry {
         } else if let earlier {
             peers[host].awaitedSlices = earlier
         }
+        // The host may be as far behind as this node, so what the members have said in open exchanges counts too.
+        let known = theirs + peers.flatMap { $0.round?.theirs?.slices ?? [] }
         if hasSlices(upTo: known) { return resolveVacancies(of: peers[host].incarnation, before: round) }
         guard hasVacancies(of: peers[host].incarnation) else { return }
         peers[host].awaitedSlices = peers[host].awaitedSlices ?? AwaitedSlices(round: round, slices: known)

@@ -203,7 +203,10 @@ extension Requests {
         guard since.duration(to: hub.now) < Limits.formerOwnerTimeout, hub.view?.contains(node) == true else {
             return false
         }
-        if case .stop = operation.work { return true }
+        // The new owner of an unregistered child must hear of the stop, to take the child over.
+        if case .stop = operation.work {
+            return hub.registry.slot(of: operation.work.id(at: index)).map { hub.registry.isRegistered($0) } ?? false
+        }
         // A rollback goes to the new owner, and stops only what that owner has recorded.
         guard case .start(let children, _) = operation.work, !operation.work.rollsBack else { return false }
         let found = hub.registry.find(children[index].id)

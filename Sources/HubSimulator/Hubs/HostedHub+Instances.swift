@@ -209,7 +209,7 @@ extension HostedHub {
             let highest = world.granted[HubChild(hub: id, child: claim.child)] ?? Epoch.none
             if claim.epoch < highest {
                 post(.authorityAnswered(.outdated([claim], by: highest)))
-            } else if chance.below(8) == 0 {
+            } else if chance.below(8) == 0, world.longWaits.isEmpty {  // Each refusal would add a turn of a long queue.
                 refused.append(claim)
             } else {
                 granted.append(claim)

@@ -293,7 +293,9 @@ extension HostedHub {
         case .publish(let rows):
             world.trees.checkEnds(in: rows, on: self)
             publish(rows)
-        case .answer(let operation, let answers): answered(operation.number, answers)
+        case .answer(let operation, let answers):
+            load.noteProgress()
+            answered(operation.number, answers)
         case .finished(let operation, let isRolledBack): finished(operation.number, isRolledBack: isRolledBack)
         case .failed(let operation, _): failed(operation: operation.number)
         case .lookUp(let lookup): perform(lookup)
@@ -419,6 +421,9 @@ struct BatchLoad {
         if isOver { start = total }
         return work > most ? work : nil
     }
+
+    /// A large batch may need thousands of steps in a millisecond, but each of its children is answered only once.
+    mutating func noteProgress() { spins = 0 }
 
     /// Detects a machine that keeps rescheduling itself.
     mutating func checkSpin(_ hub: HostedHub, isPushed: Bool) {

@@ -273,6 +273,12 @@ struct HubInspection {
             guard canRun, !hasRefusedArguments(child, on: takers[0]), !isInLongWait(child) else { return }
             return takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)")
         }
+        // It has just come out of a long queue, and the other nodes have yet to hear of it.
+        if hubs.allowsLongWaits, host.hub.settings.parallelStarts < 16, let number = host.hub.open[child],
+            host.hub.instances[number]?.openSince ?? 0 > world.now - .seconds(1), !hubs.longWaits.isEmpty
+        {
+            return hubs.hasLongWait = true
+        }
         hubs.longWaits[HubChild(hub: id, child: child)] = nil
         checkPlace(child, host.hub)
         checkState(child, host.hub)
