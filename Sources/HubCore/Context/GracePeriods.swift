@@ -36,8 +36,14 @@ extension HubContext {
         guard let period = gracePeriods.all.first(where: { $0.children.contains(child) }),
             case .running(_, isNew: false) = desiredFact(slot)
         else { return nil }
+        // A strategy places a root anew once the root's own period is over.
+        let row = placingRow(of: slot)
+        let grace = settings.registry.lostNodeGrace
+        if candidates.places, registry.kind(of: row).flatMap({ grace[$0] }) ?? .zero < grace[period.kind] ?? .zero {
+            return period
+        }
         // An operator has moved it to a member.
-        let nodes = registry.placedOn(placingRow(of: slot))
+        let nodes = registry.placedOn(row)
         guard let first = nodes.first, nodes == [first] || nodes == .balancerPin(first) else { return period }
         return view?.contains(first) == true ? nil : period
     }

@@ -158,11 +158,19 @@ extension HubContext {
         return Array(Set(hosts)).sorted()
     }
 
-    /// Returns whether a node with a copy of the child is about to join, and if so schedules another check. Members see
-    /// a join at different times.
-    mutating func awaitsJoiningNode(with slot: Slot) -> Bool {
-        guard let until = registry.nonMemberDeadline(with: slot, at: now) else { return false }
-        due.add(.child(registry.reference(to: slot)), at: until)
+    /// Returns whether a child that seems to run nowhere may have a host after all, and if so schedules another check.
+    /// That may be its last host, a node that is about to join, or a member whose copies are on their way.
+    mutating func awaitsUnseenHost(of slot: Slot) -> Bool {
+        if registry.awaitsUnseenHost(of: slot, at: now) { return true }
+        if let until = registry.nonMemberDeadline(with: slot, at: now) {
+            due.add(.child(registry.reference(to: slot)), at: until)
+            return true
+        }
+        guard registry.awaitsKnownCopies(at: now) else { return false }
+        if copiesDue <= now {
+            copiesDue = now.advanced(by: Limits.vacancyAsked)
+            due.add(.confirmation, at: copiesDue)
+        }
         return true
     }
 }

@@ -44,6 +44,8 @@ struct HubContext: Equatable, Sendable {
     var confirmationDeadline = Instant(nanoseconds: .min)
     /// When the wait for the members' first reports ends, if that wait has delayed anything.
     var reportsDue: Instant?
+    /// When all children are rechecked, because a takeover waits for copies that are on their way.
+    var copiesDue = Instant(nanoseconds: .min)
     /// The earliest time to take over the children of unreachable members, who need time to notice their lost quorum.
     var takeoverFrom = Instant(nanoseconds: .min)
     /// Until then, a child without a known host is not restarted, because its host's report may still be on the way.

@@ -11,6 +11,8 @@ struct HubStep: Sendable {
     var sends: [(message: HubMessage, node: NodeName)] = []
     /// The running method calls that wait for the operation which is being decided.
     var waitingTurns: [TurnID] = []
+    /// The child whose start is being recorded, so that no peer can have its entry yet.
+    var recordedStart: Slot?
     /// Output that most events do not produce, grouped so that one check skips it.
     var rest: Rest?
 

@@ -16,7 +16,7 @@ extension Hosting {
         let agreed = arrival.flatMap { isAboveAllEnded($0.epoch, &hub) ? $0.epoch : nil }
         var child = HostedChild(slot: hub.registry.reference(to: slot), epoch: agreed ?? own, cause: cause)
         child.isUnfenced = cause != .move
-        if cause == .start { withhold(slot, &hub) }
+        if cause == .start, hub.step.recordedStart == slot { withhold(slot, &hub) }
         if cause == .failover {
             hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node))
             awaitHolders(ifStartIsRecent: slot, at: own.stamp, &hub)

@@ -123,9 +123,8 @@ extension Hosting {
         var entry = DesiredChild(
             id: old.id, stamp: stamp, since: update.since, operationID: RequestID(node: hub.incarnation),
             content: .running(old.updated(to: update.item.child), placedOn: hub.registry.placedOn(slot)))
-        (entry.past.hasUsersArguments, entry.past.isChange) = (true, true)
-        _ = hub.registry.take(entry, from: hub.node, at: hub.now, into: &hub.step.actions)
-        _ = hub.registry.replicateAgain(slot)
+        entry.past.hasUsersArguments = true
+        hub.registry.change(slot, to: entry, at: hub.now, into: &hub.step.actions)
         hub.registry.noteNewArguments(false, slot)
         finishUpdate(slot, .recorded, &hub)
     }

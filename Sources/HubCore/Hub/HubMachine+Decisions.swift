@@ -332,7 +332,9 @@ extension HubMachine {
         if item.sleptUnder == .none, hub.registry.isRegistered(recorded.slot), hub.neededHolders > 1 {
             hosting.unacknowledged.insert(recorded.slot, at: recorded.position)
         }
+        hub.step.recordedStart = recorded.slot
         reconcile(recorded.slot)  // start in this step, so that the copy is replicated with the desired entry
+        hub.step.recordedStart = nil
         if isStartUnderWay(recorded.slot) { hub.registry.clean(recorded.slot) }  // no need to reconcile again
     }
 

@@ -90,12 +90,7 @@ extension HubMachine {
         switch order {
         case .nothing: hosting.resume(slot, &hub)
         case .begin(let cause, let epoch):
-            // The child may still run on its last host, or on a node that is no member here yet.
-            if cause == .failover,
-                hub.registry.awaitsUnseenHost(of: slot, at: hub.now) || hub.awaitsJoiningNode(with: slot)
-            {
-                return
-            }
+            if cause == .failover, hub.awaitsUnseenHost(of: slot) { return }
             if hub.drain != nil, hub.mustStopForDrain(owner: owner.node(of: slot, &hub)) { return }
             beginIfAble(slot, cause, epoch: epoch)
         case .end(let cause): hosting.end(slot, cause, &hub)
@@ -113,7 +108,7 @@ extension HubMachine {
             // A stop cannot be undone, and the child may still run on the other side of a partition.
             if hub.isOnSmallerSide { return hub.lostMembers.hasPostponedStop = true }
             if let end = hub.endOfWaitForLost { return hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
-            if !hub.registry.awaitsUnseenHost(of: slot, at: hub.now) { hub.giveUp(slot, .abandoned, or: .abandoned) }
+            if !hub.awaitsUnseenHost(of: slot) { hub.giveUp(slot, .abandoned, or: .abandoned) }
         }
     }
 

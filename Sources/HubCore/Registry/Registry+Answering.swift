@@ -12,7 +12,7 @@ extension Registry {
         _ theirs: Summary, to index: Int, at now: Instant, into actions: inout [RegistryAction]
     ) {
         peers[index].isReady = theirs.isReady
-        heard(theirs, from: index)
+        heard(theirs, from: index, at: now)
         let name = peers[index].name
         noteRound(theirs, of: index, at: now)
         askForSlices(theirs.slices, of: index, at: now, into: &actions)

@@ -58,6 +58,17 @@ extension Registry {
             past: .init(lastStop: lastStop), as: isUnregistered ? .unregistered : .registered, now, into: &actions)
     }
 
+    /// Writes and replicates a change of a running child, under a stamp that its writer has chosen.
+    mutating func change(_ slot: Slot, to entry: DesiredChild, at now: Instant, into actions: inout [RegistryAction]) {
+        var entry = entry
+        entry.past.isChange = start(of: slot) == entry.since
+        guard observe(entry.stamp, from: node, at: now, into: &actions),
+            write(entry, to: slot, position: log.last + 1, at: now)
+        else { return }
+        touch(slot)
+        _ = appendToLog(slot)
+    }
+
     /// Replicates the entry again with the same stamp. The returned position tracks the acknowledgements.
     package mutating func replicateAgain(_ slot: Slot) -> LogPosition { appendToLog(slot) }
 

@@ -41,7 +41,7 @@ extension Registry {
         into actions: inout [RegistryAction]
     ) {
         peers[peerIndex].isReady = theirs.isReady
-        heard(theirs, from: peerIndex)
+        heard(theirs, from: peerIndex, at: now)
         guard let round = peers[peerIndex].round, round.number == theirs.round, round.theirs == nil else { return }
         askForSlices(theirs.slices, of: peerIndex, at: now, into: &actions)
         let birth = peers[peerIndex].birth
@@ -137,7 +137,7 @@ extension Registry {
         guard !round.isIncomplete else { return abandonRound(peerIndex, at: now) }
         guard hasSlice(of: peerIndex, upTo: round.sliceTarget) else { return }
         peers[peerIndex].round = nil
-        resolveVacancies(of: peerIndex, after: round.number, theirs.slices, at: now)
+        resolveVacancies(of: peers[peerIndex].incarnation, before: round.number)
         actions.append(.send(message(.completed(round: round.number, horizon: round.horizon)), to: name))
         complete(peerIndex, horizon: theirs.horizon, position: round.position, at: now, into: &actions)
     }

@@ -47,7 +47,8 @@ extension Registry {
     }
 
     /// Records whether the peer relays changes. Usually all members do, or none.
-    mutating func heard(_ summary: Summary, from peerIndex: Int) {
+    mutating func heard(_ summary: Summary, from peerIndex: Int, at now: Instant) {
+        awaitSlices(summary.slices, of: peerIndex, at: now)
         let relaysChanges = summary.relaysChanges
         peers[peerIndex].hasHashRange = summary.hasHashRange
         peers[peerIndex].knowsParents = summary.knowsParents

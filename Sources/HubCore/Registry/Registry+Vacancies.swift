@@ -11,6 +11,7 @@ internal import DequeModule
 // is a member, even if the source has gone.
 //
 // A start's entry can also arrive before the first copy. The member that wrote the entry then counts as the last host.
+// And no child is taken over while an exchange has shown that this node lacks some of the members' copies.
 
 /// A child whose host is still a member but removed its copy, with no known successor.
 struct Vacancy: Equatable, Sendable {
@@ -25,10 +26,11 @@ struct Vacancy: Equatable, Sendable {
     var isAsked = false
 }
 
-/// How much of each member's slice a vacancy's host had at an exchange.
+/// How much of each member's slice a peer had at its last exchange, if that was more than this node had.
 struct AwaitedSlices: Equatable, Sendable {
-    var round: UInt64
     var slices: [SliceSummary]
+    /// When takeovers stop waiting for them.
+    let until: Instant
 }
 
 extension Registry {
@@ -130,23 +132,28 @@ extension Registry {
 
     func hasVacancies(of host: Incarnation) -> Bool { vacancies.contains { $0.host == host } }
 
-    /// Resolves a host's vacancies after an exchange, unless it knew of other members' copies that have not arrived here.
-    /// It may have moved a child to one of them, and dropped the record of that move before this node saw it.
-    mutating func resolveVacancies(of host: Int, after round: UInt64, _ theirs: [SliceSummary], at now: Instant) {
-        let earlier = exchange(&peers[host].awaitedSlices, with: nil)
-        guard hasVacancies(of: peers[host].incarnation) else { return }
-        // The earlier numbers are enough, and in a busy cluster the latest ones may never be reached.
-        if let earlier, hasSlices(upTo: earlier.slices) {
-            resolveVacancies(of: peers[host].incarnation, before: earlier.round)
-        } else if let earlier {
-            peers[host].awaitedSlices = earlier
+    /// Notes that a peer knows of copies which have not arrived here. The wait for them lasts until this node has once
+    /// caught up, because in a busy cluster the latest numbers may never be reached.
+    mutating func awaitSlices(_ theirs: [SliceSummary], of peer: Int, at now: Instant) {
+        let earlier = peers[peer].awaitedSlices.flatMap { hasSlices(upTo: $0.slices) ? nil : $0.until }
+        let until = earlier ?? now.advanced(by: Limits.vacancyTime)
+        peers[peer].awaitedSlices = hasSlices(upTo: theirs) ? nil : AwaitedSlices(slices: theirs, until: until)
+    }
+
+    /// Returns whether a member has told of copies that have not arrived here, and if so asks it again. Any of them may
+    /// be that of a child which seems to run nowhere.
+    mutating func awaitsKnownCopies(at now: Instant) -> Bool {
+        var isBehind = false
+        for index in peers.indices where peers[index].isMember {
+            guard let awaited = peers[index].awaitedSlices, now < awaited.until else { continue }
+            if hasSlices(upTo: awaited.slices) {
+                peers[index].awaitedSlices = nil
+            } else {
+                peers[index].roundDue = min(peers[index].roundDue, now.advanced(by: settings.resend))
+                isBehind = true
+            }
         }
-        // The host may be as far behind as this node, so what the members have said in open exchanges counts too.
-        let known = theirs + peers.flatMap { $0.round?.theirs?.slices ?? [] }
-        if hasSlices(upTo: known) { return resolveVacancies(of: peers[host].incarnation, before: round) }
-        guard hasVacancies(of: peers[host].incarnation) else { return }
-        peers[host].awaitedSlices = peers[host].awaitedSlices ?? AwaitedSlices(round: round, slices: known)
-        peers[host].roundDue = min(peers[host].roundDue, now.advanced(by: settings.resend))
+        return isBehind
     }
 
     private func hasSlices(upTo summaries: [SliceSummary]) -> Bool {

@@ -63,7 +63,7 @@ struct RegistryPeer: Equatable, Sendable {
     var round: ExchangeRound?
     /// How many exchanges in a row were abandoned while a wake or a takeover waited for them.
     var abandonedRounds = 0
-    /// What must arrive before this peer's vacancies are resolved.
+    /// The copies that this peer knows, and that must arrive before a takeover.
     var awaitedSlices: AwaitedSlices?
     /// The exchange that the peer started.
     var answered: Answered?

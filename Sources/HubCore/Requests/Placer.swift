@@ -158,9 +158,12 @@ extension Placer {
 
     private func record(_ row: [NodeName], for slot: Slot, _ hub: inout HubContext) {
         guard row != hub.registry.placedOn(slot), let child = hub.registry.child(of: slot) else { return }
-        _ = hub.registry.setDesired(
-            .running(child, placedOn: row), since: hub.registry.since(of: slot), for: child.id,
-            operationID: hub.registry.operationID(of: slot), at: hub.now, into: &hub.step.actions)
+        // The host may be changing the entry meanwhile. With the lowest possible stamp this one loses, and is repeated.
+        let stamp = Stamp(time: hub.registry.stamp(of: slot).time + 1, incarnation: hub.incarnation)
+        let entry = DesiredChild(
+            id: child.id, stamp: stamp, since: hub.registry.since(of: slot),
+            operationID: hub.registry.operationID(of: slot), content: .running(child, placedOn: row))
+        hub.registry.change(slot, to: entry, at: hub.now, into: &hub.step.actions)
     }
 
     // MARK: - Load

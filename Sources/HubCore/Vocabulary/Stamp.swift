@@ -50,11 +50,13 @@ package struct StampClock: Equatable, Sendable {
         return Stamp(time: highest, incarnation: incarnation)
     }
 
-    /// Whether a stamp minted now would be more than ``Limits/lateRequest`` after `request`.
+    /// Whether a stamp minted now would be more than ``Limits/lateRequest`` after `request`, or may be. Stamps that
+    /// another node's clock has put far ahead only count up, and so show no delay.
     package func isLate(for request: Stamp, at now: Instant) -> Bool {
-        let wall = now.wallMilliseconds.multipliedReportingOverflow(by: Self.ticksPerMillisecond)
-        let present = max(highest, wall.overflow ? 0 : wall.partialValue)
-        return Stamp(time: present, incarnation: incarnation).isLate(for: request)
+        let product = now.wallMilliseconds.multipliedReportingOverflow(by: Self.ticksPerMillisecond)
+        let wall = Stamp(time: product.overflow ? 0 : product.partialValue, incarnation: incarnation)
+        let present = Stamp(time: max(highest, wall.time), incarnation: incarnation)
+        return present.isLate(for: request) || request.isLate(for: wall)
     }
 
     /// Advances the clock to another node's stamp. Refuses a stamp more than a year ahead.

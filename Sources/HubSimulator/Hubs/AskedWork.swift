@@ -27,6 +27,8 @@ struct AskedWork {
     var excuses = 0
     /// The members at the time of the request.
     var bootNumbers: [MemberBoot] = []
+    /// Whether a member has been lost since, which may have joined after the request.
+    var hasLostMember = false
     /// The started children that may stop themselves.
     var isFleeting: Set<ChildID> = []
     /// The number that the `WakeMachine` has for this start.
@@ -300,7 +302,7 @@ extension HostedHub {
             if !Behaviour(kind).isSteady { return }
             // While the answer waited for others, the original or a later host may have died, or the instance may have
             // lost a conflict, or its node may have ended it.
-            if world.cutShort.contains(route.epoch) { return }
+            if world.cutShort.contains(route.epoch) || work.hasLostMember { return }
             if work.bootNumbers != memberIncarnations() || world.isSuperseded(answer.child, route, on: self) { return }
             complain(.lookup, "\(answer.child) was started and readers do not see where (S12)")
         case .stopped:

@@ -211,6 +211,9 @@ extension HostedHub {
                 world.now + .seconds(3)
             )
         }
+        if self.view?.members.contains(where: { !view.contains($0.name) }) == true {
+            for number in operations.keys { operations[number]?.hasLostMember = true }
+        }
         self.view = view
         viewChangedAt = world.now
         post(.viewChanged(view))
