@@ -8,7 +8,7 @@ extension HubError.Code {
     package var status: HTTPResponse.Status {
         switch self {
         case .unknownProcess: .notFound
-        case .alreadyStarted, .wrongKind, .processStopped, .stale, .rolledBack, .deadlock: .conflict
+        case .alreadyStarted, .wrongKind, .processStopped, .stale, .rolledBack, .deadlock, .deferred: .conflict
         case .tooLarge: .contentTooLarge
         case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone, .keyReused,
             .unsavableState:

@@ -42,6 +42,18 @@ struct SupervisionModelTests {
         #expect(history.brokenRule == (end == 6 ? nil : .stop))
     }
 
+    @Test("a child begins after its parent's initializer, and ends before its terminate", arguments: 0..<3)
+    func order(mistake: Int) {
+        var history = History()
+        history.start(1, during: 0...3)
+        history.start(1, of: "k", under: "p", during: 1...4)
+        history.ask(.stop, during: 10...14)
+        history.run(1, during: 0...14)
+        (history.instances[0].made, history.instances[0].terminated) = (.seconds(2), .seconds(12))
+        history.run(1, of: "k", during: (mistake == 1 ? 1 : 3)...(mistake == 2 ? 13 : 11))
+        #expect(history.brokenRule == (mistake == 0 ? nil : .order))
+    }
+
     @Test("after a partition, the later of two starts wins", arguments: [1, 2])
     func bothSides(winner: Int) {
         var history = History()
@@ -126,7 +138,7 @@ extension History {
         _ arguments: Int, of id: String = "p", on node: String = "a", during span: ClosedRange<Time>
     ) {
         var instance = Instance(id, kind: "ok", arguments: arguments, on: node, at: .seconds(span.lowerBound))
-        (instance.ran, instance.ended) = (instance.began, .seconds(span.upperBound))
+        (instance.made, instance.ran, instance.ended) = (instance.began, instance.began, .seconds(span.upperBound))
         instances.append(instance)
     }
 

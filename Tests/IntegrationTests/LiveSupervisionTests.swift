@@ -175,6 +175,7 @@ private struct Player {
         case .unknownProcess: .unknownProcess
         case .startFailed: .startFailed
         case .gaveUp: .gaveUp
+        case .deferred: .deferred
         default: .refused
         }
     }

@@ -64,6 +64,7 @@ final class ModelledLife: Sendable {
         }
         if arguments.manner == "slow" { try await Task.sleep(for: .milliseconds(300)) }
         if arguments.number == 0 { throw Failure() }
+        live.history.withLock { $0.instances[place].made = live.now }
     }
 
     /// An initializer that throws is not followed by `terminate`.
@@ -83,6 +84,7 @@ final class ModelledLife: Sendable {
     }
 
     func terminate() async {
+        live.history.withLock { $0.instances[place].terminated = now }
         if arguments.manner == "lazy" { try? await Task.sleep(for: .milliseconds(300)) }
         end()
     }
@@ -93,7 +95,9 @@ final class ModelledLife: Sendable {
         switch act {
         case .nothing: break
         case .fail: fail()
-        case .deferMoves: context.deferMoves(atMost: .seconds(2))
+        case .deferMoves:
+            live.history.withLock { $0.instances[place].hasDeferred = true }
+            context.deferMoves(atMost: .seconds(2))
         case .quit:
             _ = live.asked(.stop, arguments.id, on: "itself", within: 0)
             context.stop()

@@ -128,6 +128,8 @@ package struct DrainAnswer: Codable, Sendable {
     package var left: Int
     /// The first of the remaining processes, with reasons.
     package var failed: [Failure]
+    /// How many processes had deferred their moves for longer than the drain could wait; `nil` from 2.0.
+    package var overruled: Int?
 
     package struct Failure: Codable, Sendable {
         package var hub: String

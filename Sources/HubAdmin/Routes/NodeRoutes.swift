@@ -49,7 +49,8 @@ struct NodeRoutes: Sendable {
         }
         let summary = try await node.drain(try member(request), seconds: seconds, listing: AdminLimits.shownIDs)
         let failed = summary.failed.map { DrainAnswer.Failure(hub: $0.hub, id: $0.id, why: $0.why) }
-        return .json(DrainAnswer(moved: summary.moved, left: summary.left, failed: failed))
+        return .json(
+            DrainAnswer(moved: summary.moved, left: summary.left, failed: failed, overruled: summary.overruled))
     }
 
     private func setCordon(_ isOn: Bool, _ request: AdminRequest) async throws -> Response {

@@ -124,6 +124,22 @@ extension StartFault {
     static let gaveUp = StartFault(
         .gaveUp, "it has given up: remove the cause, and then use hub.restart or phub restart")
 
+    /// An update has waited for a deferral until its deadline, and is dropped.
+    package static let deferredUpdate = StartFault(.deferred, "it defers its moves, and keeps its arguments")
+
+    /// A move has waited for a deferral until its deadline, and stays due.
+    package static let deferredMove = StartFault(.deferred, "it or its tree defers its moves, and moves afterwards")
+
+    /// What has happened, for a person.
+    var text: String {
+        switch self {
+        case .initializerThrew(let text), .undecodableArguments(let text): text
+        case .timedOut: "its initializer did not return in time"
+        case .unknownKind: "its kind is not registered"
+        case .nodeLeaves: "its node leaves"
+        }
+    }
+
     /// The node has refused or dropped the wake because it is overloaded. The process itself has not failed.
     package init(_ bottleneck: Bottleneck) { self = Self.refusedWakes[Int(bottleneck.rawValue)] }
 
@@ -160,7 +176,7 @@ extension StartFault {
 
     /// The code and the reason that ``init(_:_:)`` was given.
     package var refusal: (code: HubError.Code, reason: String)? {
-        let codes: [HubError.Code] = [.trapped, .quarantined, .startFailed, .overloaded, .gaveUp]
+        let codes: [HubError.Code] = [.trapped, .quarantined, .startFailed, .overloaded, .gaveUp, .deferred]
         guard case .initializerThrew(let text) = self, let code = codes.first(where: { text.hasPrefix("\($0): ") })
         else { return nil }
         return (code, String(text.dropFirst("\(code): ".count)))

@@ -30,6 +30,8 @@ package struct DesiredChild: Equatable, Sendable {
         package var stopper: RequestID?
         /// The entry changes a running child, and does not override a tombstone. So it must not undo a stop.
         package var isChange = false
+        /// What a tombstone tells watchers, if nobody asked for the stop.
+        package var cause: ProcessEnd.Cause?
 
         package init(lastStop: Stamp = .zero, originalSince: Stamp? = nil, starter: RequestID? = nil) {
             self.lastStop = lastStop

@@ -25,10 +25,14 @@ struct GracePeriods: Equatable, Sendable {
 }
 
 extension HubContext {
-    /// The grace period for which the child, or else its root, must not be started.
+    /// The grace period for which the child, or else one of its ancestors, must not be started.
     @inline(__always)
     mutating func gracePeriod(of slot: Slot) -> GracePeriods.Period? {
-        gracePeriods.isEmpty ? nil : ownGracePeriod(of: slot) ?? ownGracePeriod(of: placingRow(of: slot))
+        guard !gracePeriods.isEmpty else { return nil }
+        for row in [slot] + (followsRoot(slot) ? registry.ancestors(of: slot) : []) {
+            if let period = ownGracePeriod(of: row) { return period }
+        }
+        return nil
     }
 
     private mutating func ownGracePeriod(of slot: Slot) -> GracePeriods.Period? {

@@ -38,14 +38,15 @@ extension HubContext {
     ///   - askedAt: the tombstone also covers the starts up to this request.
     ///   - lastStop: its scope spares no instance of the starts up to this one.
     mutating func stopDesiring(
-        of slot: Slot, because reason: StopReason, askedAt: Stamp = .zero, lastStop: Stamp = .zero
+        of slot: Slot, because reason: StopReason, askedAt: Stamp = .zero, lastStop: Stamp = .zero,
+        for cause: ProcessEnd.Cause? = nil
     ) {
         let id = registry.id(of: slot)
         let since = max(registry.since(of: slot), askedAt)
         let isUnregistered = !registry.isRegistered(slot) && (reason == .sleep || endsUnregistered(id, slot))
         _ = registry.setStopped(
-            id, because: reason, since: since, lastStop: lastStop, isUnregistered: isUnregistered, at: now,
-            into: &step.actions)
+            id, because: reason, since: since, lastStop: lastStop, cause: cause, isUnregistered: isUnregistered,
+            at: now, into: &step.actions)
     }
 
     /// Whether an unregistered child's stop need not be replicated, because other nodes find its tombstone in the

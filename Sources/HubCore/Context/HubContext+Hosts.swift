@@ -29,6 +29,10 @@ extension HubContext {
         if !traps.penalties.isEmpty { failures = max(failures, traps.penalties.children[id]?.count ?? 0) }
         var row = ReadRow(child: id, content: content, isComing: isComing, failures: failures)
         row.failedOn = failed?.host
+        // Its ancestor may call it, and could not end while that call waits.
+        if hosts.isEmpty, endsWithAncestor(slot) {
+            row.failedOn = FailedHost(node: node, epoch: .none, stage: .stopping)
+        }
         row.isUnregistered = !registry.isRegistered(slot)
         row.parent = registry.families.link(of: slot)?.parent
         row.hasNewArguments = registry.hasNewArguments(slot)
@@ -70,6 +74,23 @@ extension HubContext {
     mutating func gaveUp(_ slot: Slot) -> Route? {
         guard let host = failures(of: slot)?.host, host.stage == .gaveUp, hosts(of: slot).isEmpty else { return nil }
         return Route(node: host.node, epoch: host.epoch)
+    }
+
+    /// The member that has an instance of the child or will make the next one, by the newest copy. After a commit, that
+    /// is the target of the move.
+    mutating func host(of slot: Slot) -> NodeName? {
+        var newest: (node: NodeName, epoch: Epoch)?
+        var walk = registry.walk(slot)
+        while let known = registry.next(&walk) {
+            guard known.node == node || isMember(known), known.copy.epoch > newest?.epoch ?? .none else { continue }
+            switch known.copy.status {
+            case .moved(let target, _): if view?.contains(target) == true { newest = (target, known.copy.epoch) }
+            case .starting, .active, .moving: newest = (known.node, known.copy.epoch)
+            case .idle: if known.copy.goesOn || known.copy.hasGivenUp { newest = (known.node, known.copy.epoch) }
+            case .prepared, .passive: break
+            }
+        }
+        return newest?.node
     }
 
     mutating func hosts(of slot: Slot) -> [Route] { whereabouts(of: slot).hosts }

@@ -36,6 +36,11 @@ extension HubContext {
 
     mutating func isMovedToThisNode(_ slot: Slot) -> Bool { registry.isMoved(slot, to: node) }
 
+    func source(ofMoveHere slot: Slot) -> NodeName? {
+        registry.copies(of: slot).filter { if case .moved(node, _) = $0.copy.status { true } else { false } }
+            .max { $0.copy.epoch < $1.copy.epoch }?.node
+    }
+
     mutating func owner(of id: ChildID, _ found: Registry.Found, kind: ProcessKind?) -> NodeName? {
         let usual = usualOwner(of: id, found, kind: kind)
         return traps.hasQuarantines && isRunning(found) ? ownerAvoidingQuarantine(of: found.slot, from: usual) : usual

@@ -61,6 +61,14 @@ extension HubContext {
         return registry.isStopContested(slot) ? nil : stop
     }
 
+    /// The row of the child's parent, if that should run.
+    mutating func parent(of slot: Slot) -> Slot? {
+        guard let link = registry.families.link(of: slot), case let found = registry.find(link.parent) else {
+            return nil
+        }
+        return isRunning(found) ? found.slot : nil
+    }
+
     mutating func isOrphan(_ slot: Slot) -> Bool {
         if registry.desired(of: slot) == .running, case .ended = ancestry(of: slot) { true } else { false }
     }
@@ -77,6 +85,18 @@ extension HubContext {
             && registry.desired(of: slot) == .running
     }
 
+    /// Whether the child follows its root's host, and not its root's owner. None does while a member runs 2.0.
+    @inline(__always)
+    func followsHost(_ slot: Slot) -> Bool { followsRoot(slot) && !hasMemberWithoutOrder }
+
+    /// Where the descendants of a root belong: on its host, or on its owner while it has none that takes children.
+    mutating func nodeOfTree(_ root: Slot) -> NodeName? {
+        guard !hasMemberWithoutOrder, let host = host(of: root), view?[host]?.service != .draining,
+            host != node || drain == nil
+        else { return owner(of: root) }
+        return host
+    }
+
     /// The row whose id and recorded nodes place the child: its root's, or else its own.
     mutating func placingRow(of slot: Slot) -> Slot {
         if followsRoot(slot), case .root(let root) = ancestry(of: slot) { root } else { slot }
@@ -88,14 +108,14 @@ extension HubContext {
         case .unknown: return nil
         case .ended: return refuser(hash: registry.hash(of: slot))
         case .root(let root):
-            guard let node = owner(of: root), let kind = registry.kind(of: slot) else { return nil }
+            guard let node = nodeOfTree(root), let kind = registry.kind(of: slot) else { return nil }
             return candidates.lacks(kind, node) ? nil : node
         }
     }
 
-    /// The owner of the root, for a child that is about to start.
+    /// The owner of a child that is about to start.
     mutating func owner(ofNew link: ParentLink) -> NodeName? {
-        if case .root(let root) = ancestry(ofNew: link) { owner(of: root) } else { nil }
+        if case .root(let root) = ancestry(ofNew: link) { nodeOfTree(root) } else { nil }
     }
 
     /// What keeps a child from running beside its root, in words that follow "waits for".
@@ -108,7 +128,7 @@ extension HubContext {
                 "its ancestor \(ancestor), which this node does not know. If that is gone for good, stop this process"
         case .root(let root):
             let name = registry.id(of: root)
-            guard let node = owner(of: root) else { return "a member that can run its root \(name)" }
+            guard let node = nodeOfTree(root) else { return "a member that can run its root \(name)" }
             return "its root \(name) to move to a node that runs its kind, which \(node) does not"
         }
     }

@@ -15,6 +15,8 @@ struct HubContext: Equatable, Sendable {
     var otherMembers = 0
     /// Whether there are any ``Registry/membersWithoutParents``.
     var hasMemberWithoutParents = false
+    /// Whether a member runs 2.0 or earlier, which moves each process of a tree by itself.
+    var hasMemberWithoutOrder = false
     var candidates: Candidates
     /// Which ids each member says that it owns.
     var hashRanges: HashRanges
@@ -57,6 +59,8 @@ struct HubContext: Equatable, Sendable {
     /// The received messages that are not handled yet.
     var intake = ChunkedQueue<Intake>()
     var stops = StopMachine()
+    /// The parents on this node that wait for their descendants to end, or have done so and are ending.
+    var treeEnds: [Slot: TreeEnd] = [:]
     /// The timers.
     var due = DueQueue<Due>()
     /// A move advanced in this batch, so changes are flushed without delay.
@@ -114,7 +118,7 @@ enum Due: Equatable, Sendable {
     case search(UInt64)
     /// Drop the expired reservations for incoming moves.
     case arrivals
-    /// Recheck all children, because a wait before failover has ended.
+    /// Recheck all children, because a wait before a failover or a move has ended.
     case confirmation
     /// Stop waiting for the members' first reports.
     case firstReports
@@ -154,6 +158,9 @@ struct Drain: Equatable, Sendable {
     var leaves = true
     /// Children kept by a node that is not leaving, because no member can take them or the strategy says so.
     var kept: Set<Slot> = []
+
+    /// When the moves begin that have waited for a deferral or a parent.
+    var lastMoves: Instant { deadline.advanced(by: .zero - Limits.deferredMove) }
 
     /// Whether the node is about to exit and rejects new operations. Until then, local callers and instances can start,
     /// change and stop children, which other nodes own.

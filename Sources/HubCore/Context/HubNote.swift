@@ -39,6 +39,10 @@ package enum HubNote: Equatable, Sendable {
     indirect case stateDropped(ChildID, ProcessKind, HandedState)
     /// A move waits until its instance is ready.
     case moveDeferred(ChildID, to: NodeName, atMost: Duration)
+    /// How long a deferring instance has left before a move or an update; `nil` if none waits for it any more.
+    indirect case moveIsDue(InstanceID, within: Duration?)
+    /// A drain or a shutdown has ended a deferral early.
+    case deferralOverruled(ChildID)
     /// A member joined or left. Emitted once for each `MemberMoment`.
     indirect case memberChanged(NodesRedistribution, MemberMoment)
     /// Whether children are being redistributed.
@@ -50,7 +54,7 @@ package enum HubNote: Equatable, Sendable {
     /// The answer to ``HubEvent/searchAsked(_:_:)``.
     case searched(UInt64, SearchResult)
     /// A start that an instance on this node watches has ended.
-    indirect case watchEnded(OpenWatch, ProcessEnd.Reason)
+    indirect case watchEnded(OpenWatch, ProcessEnd)
     /// A stopped child's saved states must be erased. Used when readers get no update that implies this.
     indirect case erased(StoppedChild)
     /// Tells this node's event subscribers where a child runs, or that it stopped, if only its host may know of it.

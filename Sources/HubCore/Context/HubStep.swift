@@ -31,6 +31,7 @@ struct HubStep: Sendable {
         var suspended: [InstanceID] = []
         var resumed: [InstanceID] = []
         var acknowledged: [InstanceID] = []
+        var parents: [ParentOrder] = []
         var answers: [(id: UInt64, answers: [ChildAnswer])] = []
         var finished: [(id: UInt64, isRolledBack: Bool)] = []
         var failed: [(id: UInt64, fault: OperationFault)] = []
@@ -63,6 +64,10 @@ struct HubStep: Sendable {
     mutating func suspend(_ instance: InstanceID) { ensureRest(); rest?.suspended.append(instance) }
     mutating func resume(_ instance: InstanceID) { ensureRest(); rest?.resumed.append(instance) }
     mutating func acknowledge(_ instance: InstanceID) { ensureRest(); rest?.acknowledged.append(instance) }
+    mutating func tell(_ instance: InstanceID, thatChildren stage: ParentOrder.Children) {
+        ensureRest()
+        rest?.parents.append(ParentOrder(instance: instance, children: stage))
+    }
     mutating func tell(_ note: HubNote) { ensureRest(); rest?.notes.append(note) }
     /// Emits a note before the other effects of this step.
     mutating func announce(_ note: HubNote) { ensureRest(); rest?.first.append(note) }
@@ -105,6 +110,7 @@ extension HubStep.Rest {
         for index in suspended.indices { rename(&suspended[index]) }
         for index in resumed.indices { rename(&resumed[index]) }
         for index in acknowledged.indices { rename(&acknowledged[index]) }
+        for index in parents.indices { rename(&parents[index].instance) }
     }
 
     fileprivate mutating func answer(_ operation: UInt64, _ settled: [ChildAnswer]) {

@@ -76,6 +76,7 @@ package struct HostedChild: Hashable, Sendable {
         var wasRefused = false
         var staysUntil = Instant(nanoseconds: .min)
         var deferral: MoveDeferral?
+        var deferredMove: WaitingMove?
         var turns: UInt64 = 0
         var countedUntil: Instant?
         var duplicate = Epoch.none
@@ -89,6 +90,8 @@ package struct HostedChild: Hashable, Sendable {
         var isMerging = false
         var isStartPutOff = false
         var isStateOnly = false
+        var isHeldBack = false
+        var restartsWithParent = false
         var revision = 0
         static let none = Rare()
     }
@@ -208,6 +211,23 @@ extension HostedChild {
     package var deferral: MoveDeferral? {
         get { rare.isEmpty ? nil : rare[0].deferral }
         set { changeRare { $0.deferral = newValue } }
+    }
+
+    var deferredMove: WaitingMove? {
+        get { rare.isEmpty ? nil : rare[0].deferredMove }
+        set { changeRare { $0.deferredMove = newValue } }
+    }
+
+    /// The child is queued, but not in the queue of starts, because it waits for its tree.
+    var isHeldBack: Bool {
+        get { read { $0.isHeldBack } }
+        set { changeRare { $0.isHeldBack = newValue } }
+    }
+
+    /// The next instance waits for the parent's initializer, as a first one does.
+    var restartsWithParent: Bool {
+        get { read { $0.restartsWithParent } }
+        set { changeRare { $0.restartsWithParent = newValue } }
     }
 
     /// The end of the wait before the child's next move.

@@ -152,5 +152,5 @@ extension HostedChildren.Counts {
 }
 
 extension HostedChild.Phase {
-    fileprivate var isStartingUp: Bool { self == .queued || self == .claiming || self == .starting }
+    var isStartingUp: Bool { self == .queued || self == .claiming || self == .starting }
 }

@@ -45,7 +45,7 @@ extension Hosting {
         order.leavesState = leavesState
         order.isScoped = hub.registry.scope(of: slot) != nil
         order.savesState = children[index]?.leaving?.stage == .ending
-        if case .superseded = cause, let child = children[index], child.isToRestart {
+        if cause != .stopped, cause != .shutdown, let child = children[index], child.isToRestart {
             order.keepsState = !child.isFresh
             order.dropsState = child.isFresh
         }
@@ -119,11 +119,13 @@ extension Hosting {
         children.change(index) { $0.isActivated = false }
     }
 
-    /// Lets a stop complete before the instance ends, because one of the instance's turns is waiting for the stop.
+    /// Lets a stop complete before the instance ends, because the instance's code is waiting for that stop.
     ///
     /// - Returns: the child whose stop may be acknowledged now.
     mutating func letGo(_ instance: InstanceID, _ hub: inout HubContext) -> Slot? {
-        guard let (index, slot) = find(instance, &hub), phase(index) == .ending else { return nil }
+        guard let (index, slot) = find(instance, &hub), phase(index) == .ending || phase(index) == .starting else {
+            return nil
+        }
         children.change(index) { $0.isLetGo = true }
         return slot
     }
@@ -147,6 +149,7 @@ extension Hosting {
         guard let child = children.remove(index) else { return }
         let slot = child.slot.slot
         if !updates.isEmpty { updates[slot] = nil }
+        if !awaitedByInitializers.isEmpty { awaitedByInitializers[slot] = nil }
         unacknowledged.remove(slot)
         hub.registry.noteArrival(of: slot, under: nil)
         hub.registry.removeCopy(of: slot)
@@ -177,6 +180,7 @@ extension Hosting {
         case .ending:
             if child.leaving != nil { return endedForMove(index, &hub) }
             guard child.isToRestart, hub.registry.desired(of: slot) == .running else { return drop(index, &hub) }
+            if hub.endsWithAncestor(slot) || hub.isOrphan(slot) { return rest(index, until: hub.now, &hub) }
             if hub.drain == nil { return restart(index, &hub) }
             // The drain moves the child with its only state.
             if child.state != nil { rest(index, until: hub.now, &hub) } else { drop(index, &hub) }
@@ -202,9 +206,10 @@ extension Hosting {
             if isMade, reason == .normal {
                 hub.stopDesiring(after: child, sleeps: sleeps)
             } else if isMade {
-                hub.giveUp(slot, .failed, or: .ended(hub.scope(ending: child)))
+                let cause: ProcessEnd.Cause? = if case .failed(let text) = reason { .failure(text) } else { nil }
+                hub.giveUp(slot, .failed, or: .ended(hub.scope(ending: child)), for: cause)
             } else {
-                hub.rollBackStart(of: slot, after: child)
+                hub.rollBackStart(of: slot, after: child, for: fault.map { .failure($0.text) })
             }
         case .restart: supervise(index, slot, after: fault, &hub)
         }
@@ -237,7 +242,8 @@ extension Hosting {
             return false
         }
         guard hub.mustStopForDrain(owner: owner, isMoving: child.leaving != nil) else { return false }
-        if child.phase == .ending { return true }
+        if child.phase == .ending || awaitsDescendants(of: slot, .shared, &hub) { return true }
+        overruleDeferral(index, &hub)
         if child.arriving == nil, child.leaving?.stage != .arrived {
             hub.drain?.failed.append(hub.registry.id(of: slot))
         }

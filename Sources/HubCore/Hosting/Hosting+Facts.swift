@@ -18,6 +18,7 @@ extension Hosting {
             let ownerNode = hub.owner(of: slot)
             owner = .known(ownerNode)
             guard ownerNode == hub.node else { return false }
+            forgetDeferredMove(index, &hub)
             if children[index]?.failedMoves ?? 0 > 0 { children.change(index) { $0.failedMoves = 0 } }
             return true
         default: return false
@@ -29,10 +30,11 @@ extension Hosting {
         let hosted = children.index(of: slot).flatMap { children[$0] }
         let own = hosted?.fact(incarnationBegan: hub.incarnationBegan, members: hub.memberIncarnations) ?? .nothing
         // A recorded placement moves a child even off a node that keeps its children. The exception is a cordoned node
-        // that the placement names.
+        // that the placement names. So does the move of its root.
         let row = hub.placingRow(of: slot)
         let placedOn = hub.registry.placedOn(row)
         let followsPlacement = !placedOn.isEmpty && !(hub.isCordoned && placedOn.contains(hub.node))
+        let followsHost = hub.followsHost(slot) && hub.host(of: row) != nil
         var facts = ChildFacts(
             node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own,
             duplicates: elsewhere.onMembers, isOnNonMember: elsewhere.isOnNonMember,
@@ -40,7 +42,7 @@ extension Hosting {
             acceptsMoves: hub.acceptsMoves,
             mayStart: hub.doubt(about: .takingOver) == nil,
             mayResume: hub.doubt(about: .resuming) == nil,
-            movesToOwner: hub.acts && (!hub.keepsChildren || followsPlacement))
+            movesToOwner: hub.acts && (!hub.keepsChildren || followsPlacement || followsHost))
         facts.mayFailOver = hub.now >= hub.failoverFrom
         facts.awaitsCount = hosted?.countedUntil.map { $0 > hub.now } ?? false
         facts.isGranted = hub.settings.authority == .asked
@@ -80,7 +82,7 @@ extension Hosting {
         case .leaving(let move): resume(move, index, slot, &hub)
         case .arriving(let move): stillWaits(index, move, &hub)
         case nil:
-            forgetDeferredMove(index)
+            forgetDeferredMove(index, &hub)
             if child.phase == .waiting, child.restartAt <= hub.now { restart(index, &hub) }
         }
     }

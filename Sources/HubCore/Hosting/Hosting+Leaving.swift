@@ -56,8 +56,9 @@ extension Hosting {
             return
         }
         guard child.phase == .active || child.phase == .waiting, !child.isSuspended || hub.isEvacuating,
-            !child.isMerging, !staysAfterGivingUp(child, &hub)
+            !child.isMerging, !staysAfterGivingUp(child, &hub), hub.treeEnds[slot] == nil
         else { return }
+        if staysWithParent(slot, &hub) { return resumeWaiting(index, &hub) }
         if child.phase == .active, !child.isStateOnly, hub.isStuck(slot, before: owner) { return }
         // The target would take calls at once.
         if unacknowledged.contains(slot), child.phase == .active {
@@ -67,7 +68,7 @@ extension Hosting {
         // move that the instance deferred, because both are decided anew below. A backoff is skipped only for a last
         // try.
         if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0, !isOnLastTry(child, &hub),
-            child.deferral?.waiting == nil || child.failedMoves > 0
+            child.deferredMove == nil || child.failedMoves > 0
         {
             return resumeWaiting(index, &hub)
         }

@@ -46,6 +46,7 @@ extension Hosting {
             return rest(index, until: hub.now.advanced(by: Limits.restartWithoutQuorum), &hub)
         }
         let epoch = hub.registry.mintEpoch(at: hub.now)
+        let last = hub.registry.families.isEmpty ? nil : children[index]
         children.change(index) { child in
             child.take(unfenced: epoch)
             // A failover that only waited for the authority's grant is still reported as a failover.
@@ -58,8 +59,12 @@ extension Hosting {
             child.waitsForHub = false
             child.isToRestart = false
             child.isMerging = false
+            child.isLetGo = false
         }
         queue(index, &hub)
+        if let last, cause == .restart, !last.waitsForOwnership {
+            restartChildren(of: last.slot.slot, hasRun: !last.history.isFailingToStart, &hub)
+        }
     }
 
     /// Skips the restart backoff, or revives the child, because an operation requested it.
@@ -69,16 +74,20 @@ extension Hosting {
         guard let index = children.index(of: slot), phase(index) == .waiting, children[index]?.move == nil else {
             return false
         }
-        if children[index]?.history.hasGivenUp == true { children.change(index) { $0.history = RestartHistory() } }
+        let history = children[index]?.history ?? RestartHistory()
+        if history.hasGivenUp { children.change(index) { $0.history = RestartHistory() } }
         restart(index, &hub)
+        // Without its failures, the restart has taken it for a child that has only waited for its ownership.
+        if history.hasGivenUp { restartChildren(of: slot, hasRun: !history.isFailingToStart, &hub) }
         return true
     }
 
     /// Whether a child stays here although it belongs elsewhere, because a move would revive it. It leaves if this node
-    /// cannot keep it, or if it was placed on another node.
+    /// cannot keep it, if it was placed on another node, or with its tree.
     func staysAfterGivingUp(_ child: HostedChild, _ hub: inout HubContext) -> Bool {
         let slot = child.slot.slot
-        guard child.history.hasGivenUp, hub.drain == nil, !hub.isEvacuating, let kind = hub.registry.kind(of: slot)
+        guard child.history.hasGivenUp, hub.drain == nil, !hub.isEvacuating, !hub.followsHost(slot),
+            let kind = hub.registry.kind(of: slot)
         else { return false }
         let row = hub.placingRow(of: slot)
         return !hub.candidates.avoids(kind, hub.node) && hub.registry.placedOn(row).first ?? hub.node == hub.node

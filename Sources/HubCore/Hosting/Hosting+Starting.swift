@@ -95,7 +95,7 @@ extension Hosting {
                 let instance = instance(index, &hub)
             else { continue }
             hub.budget -= 1
-            if deferPenalized(index, slot, &hub) { continue }
+            if holdBack(index, &hub) || deferPenalized(index, slot, &hub) { continue }
             // A hidden instance claims ownership only when it enters service.
             if hub.settings.authority == .local || children[index]?.arriving != nil {
                 orderStart(of: index, slot, instance, &hub)
@@ -127,6 +127,8 @@ extension Hosting {
         hub.registry.noteQueued(false, slot)
         if child.revision != hosted.revision { children.change(index) { $0.revision = child.revision } }
         if hosted.deferral != nil { children.change(index) { $0.deferral = nil } }
+        if hosted.restartsWithParent { children.change(index) { $0.restartsWithParent = false } }
+        if !awaitedByInitializers.isEmpty { awaitedByInitializers[slot] = nil }
         let kept = hosted.state
         var order = StartOrder(
             child: child, epoch: instance.epoch, activation: kept?.activation(at: hub.now) ?? .fresh,
@@ -145,6 +147,7 @@ extension Hosting {
             order.priority = starts.leave(with: priority, at: hub.now)
         }
         order.isHidden = hosted.arriving != nil
+        if hosted.cause == .move { order.formerNode = hosted.arriving?.source ?? hub.source(ofMoveHere: slot) }
         order.isUnacknowledged = !order.isHidden && unacknowledged.contains(slot)
         order.isStateOnly = stop != nil || hub.barsInstances(of: slot)
         if order.isStateOnly != hosted.isStateOnly { children.change(index) { $0.isStateOnly = order.isStateOnly } }
@@ -219,6 +222,7 @@ extension Hosting {
             if child.move != nil { hosted.move = nil }
             if child.state != nil { hosted.state = nil }
             if child.isFresh { hosted.isFresh = false }
+            if child.isLetGo { hosted.isLetGo = false }
             if child.waitsForHub { hosted.waitsForHub = false }
             if child.history.failures > 0 { hosted.history.began(at: hub.now) }
         }
@@ -226,6 +230,7 @@ extension Hosting {
             recover(hub.registry.kind(of: child.slot.slot), &hub)
         }
         if let move = child.arriving { delayNextMove(index, since: move.madeAt, &hub) }
+        if !awaitedByInitializers.isEmpty { awaitedByInitializers[child.slot.slot] = nil }
         if !updates.isEmpty { recordUpdate(child.slot.slot, &hub) }
         acknowledgeIfHeld(child.slot.slot, &hub)
         show(index, &hub)

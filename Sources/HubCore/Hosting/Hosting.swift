@@ -12,6 +12,8 @@ struct Hosting: Equatable, Sendable {
     var recovery = RetryScan()
     /// At most one for each child. It is forgotten with the child's entry.
     var updates: [Slot: ArgumentUpdate] = [:]
+    /// The children that each running initializer waits for, and that therefore do not wait for it.
+    var awaitedByInitializers: [Slot: Set<ChildID>] = [:]
 
     let parallelMoves: Int
     /// The current, adaptive limit on outgoing moves.

@@ -12,22 +12,26 @@
 extension HubContext {
     /// Stops a child whose instance has ended by itself. A successor that this node has not heard of keeps running.
     mutating func stopDesiring(after child: HostedChild, sleeps: Bool) {
-        stopDesiring(of: child.slot.slot, because: sleeps ? .sleep : .ended(scope(ending: child)))
+        if sleeps { return stopDesiring(of: child.slot.slot, because: .sleep) }
+        stopDesiring(of: child.slot.slot, because: .ended(scope(ending: child)), for: .finished)
     }
 
     /// Writes the tombstone of a stop that an instance has saved. This node may have been paused since, so the
     /// tombstone erases nothing that is later than both that instance and the request.
     ///
     /// - Parameter scope: covers that instance and its predecessors.
-    mutating func finishStop(of slot: Slot, _ cause: StopMachine.Cause?, _ scope: StopScope, askedAt: Stamp = .zero) {
+    mutating func finishStop(
+        of slot: Slot, _ cause: StopMachine.Cause?, _ scope: StopScope, askedAt: Stamp = .zero,
+        for end: ProcessEnd.Cause? = nil
+    ) {
         let reason = StopMachine.reason(for: cause, scope, sharesStore: settings.sharesStore)
         guard reason.scope == nil else {
             // A user's stop ends its whole start, even an instance that has since taken a higher epoch.
             let lastStop = if case .requested? = cause { registry.start(of: slot) } else { Stamp.zero }
-            return stopDesiring(of: slot, because: reason, askedAt: askedAt, lastStop: lastStop)
+            return stopDesiring(of: slot, because: reason, askedAt: askedAt, lastStop: lastStop, for: end)
         }
         let last = max(scope.states, askedAt.time, registry.since(of: slot).time)
-        stopDesiring(of: slot, because: reason, askedAt: Stamp(erasingUpTo: last))
+        stopDesiring(of: slot, because: reason, askedAt: Stamp(erasingUpTo: last), for: end)
     }
 
     /// Whether a stop must first be saved with the child's state. A sleeping child, or one of a kind that this node
@@ -45,10 +49,12 @@ extension HubContext {
     /// Stops a child on the hub's own initiative, without a caller's request.
     ///
     /// - Parameter reason: the tombstone's reason, if there is no state to save the stop with.
-    mutating func giveUp(_ slot: Slot, _ cause: StopMachine.Cause, or reason: StopReason) {
+    mutating func giveUp(
+        _ slot: Slot, _ cause: StopMachine.Cause, or reason: StopReason, for end: ProcessEnd.Cause? = nil
+    ) {
         let child = registry.id(of: slot)
-        guard savesStop(of: child, slot) else { return stopDesiring(of: slot, because: reason) }
-        stops.begin(child, cause, starter: registry.starter(of: slot))
+        guard savesStop(of: child, slot) else { return stopDesiring(of: slot, because: reason, for: end) }
+        stops.begin(child, cause, starter: registry.starter(of: slot), for: end)
         registry.touch(slot)
     }
 
@@ -113,11 +119,11 @@ extension HubContext {
     /// Rolls back a failed start. An on-demand child goes back to sleep if it may have a stored state.
     ///
     /// - Parameter child: the entry of the instance that could not be made.
-    mutating func rollBackStart(of slot: Slot, after child: HostedChild? = nil) {
+    mutating func rollBackStart(of slot: Slot, after child: HostedChild? = nil, for end: ProcessEnd.Cause? = nil) {
         if settings.registry.isRecorded, registry.isOnDemand(slot) { return stopDesiring(of: slot, because: .sleep) }
         if let child, case let scope = scope(ending: child) {
             let isFirst = child.cause == .start || child.isStartPutOff
-            return stopDesiring(of: slot, because: isFirst ? .neverRan(scope) : .ended(scope))
+            return stopDesiring(of: slot, because: isFirst ? .neverRan(scope) : .ended(scope), for: end)
         }
         let scope = scopeOfRollback(slot, askedAt: registry.since(of: slot))
         stopDesiring(of: slot, because: .takenBack(scope, start: nil))

@@ -30,6 +30,8 @@ package enum HubEffect: Equatable, Sendable {
     case resumeInstances([InstanceID])
     /// Enough members know of these new processes: begin the bodies and run the calls that wait. Not answered.
     case acknowledgeInstances([InstanceID])
+    /// Tell parents how far the end of their children has come. Not answered.
+    case tellParents([ParentOrder])
     /// Report the number of finished turns; each is answered by `turnsCounted`.
     case countTurns([InstanceID])
     /// Close the mailboxes of the instances that are idle and saved; all are answered by one `instancesPassivated`.
@@ -84,6 +86,7 @@ extension HubEffect {
         case .suspendInstances(let instances): instances.map { ($0, .suspend) }
         case .resumeInstances(let instances): instances.map { ($0, .resume) }
         case .acknowledgeInstances(let instances): instances.map { ($0, .acknowledged) }
+        case .tellParents(let orders): orders.map { ($0.instance, .children($0.children)) }
         default: []
         }
     }

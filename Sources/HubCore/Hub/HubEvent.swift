@@ -68,6 +68,10 @@ package enum HubEvent: Equatable, Sendable {
     case speculationConfirmed(InstanceID)
     /// A turn is waiting for the stop of its own instance. The instance ends after that turn.
     case instanceLetGo(InstanceID)
+    /// See ``InstanceReport/initializerAwaits(_:_:)``.
+    indirect case initializerAwaits(ChildID, [ChildID])
+    /// See ``InstanceReport/awaitsChildren(_:)``.
+    case instanceAwaitsChildren(InstanceID)
     /// An instance asks that its moves wait, or with `nil` that they no longer do.
     case instanceDefersMoves(InstanceID, atMost: Duration?)
     /// No turn runs any more, the body has ended, and this is its state.
@@ -115,6 +119,8 @@ extension HubEvent {
         case .waits(let instance): self = .instanceWaits(instance)
         case .confirmed(let instance): self = .speculationConfirmed(instance)
         case .letGo(let instance): self = .instanceLetGo(instance)
+        case .initializerAwaits(let child, let others): self = .initializerAwaits(child, others)
+        case .awaitsChildren(let instance): self = .instanceAwaitsChildren(instance)
         case .defersMoves(let instance, let limit): self = .instanceDefersMoves(instance, atMost: limit)
         case .made(let instance): self = .instancesMade([instance])
         case .took(let instance): self = .stateTaken(instance)

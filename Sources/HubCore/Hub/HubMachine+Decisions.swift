@@ -67,6 +67,13 @@ extension HubMachine {
         var item = item
         if request.namesOwners, item.child.link == nil { item.placedOn = [] }
         let host = existing == .update ? host(toUpdate: found) : hostsSupervised(found) ? hub.node : nil
+        // The requester has taken the child for running. A new start must pass the hash owner, which orders them.
+        if request.hops == 0, found.slot != nil,
+            hub.startsAtHashOwner(item.child, found, isSpeculative: request.isSpeculative),
+            let first = hub.refuser(hash: found.hash), first != hub.node, hub.registry.knowsStarts(first)
+        {
+            return pass(.start([named], existing), to: first, request, place, &toForward)
+        }
         guard let owner = host ?? hub.decider(of: named, found) else {
             if hub.isAway(named, found) {
                 waitForNodes(of: item, found, existing, request, place, &toForward)
@@ -262,7 +269,7 @@ extension HubMachine {
     ) {
         if refusesStart(place) { return }
         // A stop is under way. The start waits until it is over.
-        if let slot = found.slot, hub.stops[item.child.id] != nil {
+        if let slot = found.slot, hub.stops[item.child.id] != nil || (hub.isRunning(found) && hub.isEnding(slot)) {
             return park(.start([item], existing), of: request, at: slot)
         }
         // Only a speculative start of the same kind leaves a child unregistered. Any other start registers it first,
@@ -462,8 +469,10 @@ extension HubMachine {
         if item.isFresh, !hosting.makeFresh(slot, &hub) { return }
         if item.isRestart { return restart(slot, place) }
         if let host = item.host, !acceptsKind(host, child.kind) {
+            // A stamp says that an earlier request has recorded the placement, before that was known.
+            let stamp = desiredEntry.operationID == request.operation ? desiredEntry.stamp : .zero
             return acknowledgements.say(
-                .decided(.failed(.refused("\(host) does not accept children of this kind")), stamp: .zero), place, &hub)
+                .decided(.failed(.refused("\(host) does not accept children of this kind")), stamp: stamp), place, &hub)
         }
         // This is a retry of a change that is already recorded.
         if desiredEntry.operationID == request.operation {

@@ -11,7 +11,7 @@ extension HubMachine {
         guard !(hub.drain?.leaves ?? false) else { return }
         hub.drain = Drain(deadline: hub.now.advanced(by: deadline))
         if let view = hub.view { hub.candidates.see(view, isDraining: true) }
-        hub.due.add(.drain, at: hub.drain?.deadline ?? hub.now)
+        setTimersOfDrain()
         beginSweep()
         if hub.candidates.isEmpty { nobodyTakes() }
     }
@@ -21,9 +21,15 @@ extension HubMachine {
         guard hub.drain == nil else { return }
         hub.drain = Drain(deadline: hub.now.advanced(by: deadline), leaves: false)
         if let view = hub.view { hub.candidates.see(view, isDraining: true) }
-        hub.due.add(.drain, at: hub.drain?.deadline ?? hub.now)
+        setTimersOfDrain()
         beginSweep()
         if hub.candidates.isEmpty { endEmptying() }
+    }
+
+    private mutating func setTimersOfDrain() {
+        guard let drain = hub.drain else { return }
+        hub.due.add(.drain, at: drain.deadline)
+        if drain.lastMoves > hub.now, !hub.registry.families.isEmpty { hub.due.add(.confirmation, at: drain.lastMoves) }
     }
 
     /// Cancels the drain if the view no longer shows this node as draining, so that all members agree on ownership.

@@ -40,6 +40,7 @@ extension HubStep.Rest {
         if !suspended.isEmpty { effects.append(.suspendInstances(suspended)) }
         if !resumed.isEmpty { effects.append(.resumeInstances(resumed)) }
         if !acknowledged.isEmpty { effects.append(.acknowledgeInstances(acknowledged)) }
+        if !parents.isEmpty { effects.append(.tellParents(parents)) }
     }
 
     fileprivate func end(_ effects: inout [HubEffect]) {

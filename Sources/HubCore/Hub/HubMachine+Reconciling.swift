@@ -6,20 +6,31 @@
 
 extension HubMachine {
     /// Call this whenever something about a child may have changed.
+    ///
+    /// The steps that can end the child come before those that would start or move it, and those that tell others come
+    /// last, so that they show this step's result.
     mutating func reconcile(_ slot: Slot) {
         hub.budget -= 1
-        hosting.followStart(of: slot, &hub)  // First, because all other steps take the instance for the entry's.
+        // All other steps take the instance for one of the entry's start.
+        hosting.followStart(of: slot, &hub)
+        // An update that has ended must not keep the instance from moving or from a later update.
         if !hosting.updates.isEmpty { answerUpdate(of: slot) }
+        // An instance that has closed its mailbox can only go to sleep.
         if endIfPassivating(slot) { return }
+        // These two end waits that would hold back a start further down.
         stopAwaitingFormerMembers(ifRunningElsewhere: slot)
         if !hub.gracePeriods.isEmpty { hub.endGracePeriodIfMoot(for: slot) }
-        if !hub.registry.families.isEmpty { reconcileFamily(of: slot) }
+        // An orphan's stop begins here, and is advanced in the next step, before the child could start.
+        let hasFamily = !hub.registry.families.isEmpty || !hub.treeEnds.isEmpty
+        if hasFamily { reconcileFamily(of: slot) }
+        // A stop that is being saved has no tombstone yet, so the reconciler would keep the child running.
         let isStopping = !hub.stops.isEmpty && advanceStop(of: slot)
         if !isStopping {
             if !hub.registry.isRegistered(slot) { registerIfNeeded(slot) }
             if !unregistered.parked.isEmpty { resumeParkedRequests(for: slot) }
             reconcileInstance(slot)
         }
+        if hasFamily { informFamily(of: slot) }
         informReadersAndOperations(of: slot)
         hosting.mergeDuplicateStates(slot, &hub)
         hub.registry.free(slot)  // Only if nothing uses the slot any more.
@@ -49,6 +60,7 @@ extension HubMachine {
         var owner = CachedOwner.notAsked
         if hub.candidates.isAsked { placer.noteUnplaced(slot, hosting.children, &hub) }
         let isHostedHere = hosting.children.index(of: slot) != nil
+        if !hub.treeEnds.isEmpty, hub.drain?.isStopping != true, hosting.endWithAncestor(slot, &hub) { return }
         if !isHostedHere {
             // Most children of other nodes return early here.
             guard hub.view?.status == .serving || hub.acceptsMoves else { return }
@@ -90,10 +102,13 @@ extension HubMachine {
         switch order {
         case .nothing: hosting.resume(slot, &hub)
         case .begin(let cause, let epoch):
-            if cause == .failover, hub.awaitsUnseenHost(of: slot) { return }
+            if cause == .failover, hosting.awaitsAbsentParent(slot, &hub) || hub.awaitsUnseenHost(of: slot) { return }
             if hub.drain != nil, hub.mustStopForDrain(owner: owner.node(of: slot, &hub)) { return }
             beginIfAble(slot, cause, epoch: epoch)
-        case .end(let cause): hosting.end(slot, cause, &hub)
+        case .end(let cause):
+            if cause != .stopped || !hosting.awaitsDescendants(of: slot, .shared, &hub) {
+                hosting.end(slot, cause, &hub)
+            }
         case .withdraw: hosting.withdraw(slot, &hub)
         case .renew(let met): hosting.renew(slot, met: met, &hub)
         case .move(let target):
@@ -108,7 +123,7 @@ extension HubMachine {
             // A stop cannot be undone, and the child may still run on the other side of a partition.
             if hub.isOnSmallerSide { return hub.lostMembers.hasPostponedStop = true }
             if let end = hub.endOfWaitForLost { return hub.due.add(.child(hub.registry.reference(to: slot)), at: end) }
-            if !hub.awaitsUnseenHost(of: slot) { hub.giveUp(slot, .abandoned, or: .abandoned) }
+            if !hub.awaitsUnseenHost(of: slot) { hub.giveUp(slot, .abandoned, or: .abandoned, for: .nodeLost) }
         }
     }
 

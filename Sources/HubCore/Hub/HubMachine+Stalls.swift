@@ -34,18 +34,27 @@ extension HubMachine {
     /// Whether this node is to start the child, and has a queue of starts.
     package func isBehindWithStart(of child: ChildID) -> Bool { hosting.starts.count > 0 && unstarted[child] != nil }
 
-    package func defersMoves(_ child: ChildID) -> Bool { deferral(of: child) != nil }
+    /// Whether the child or one of its descendants defers its moves.
+    package func defersMoves(_ child: ChildID) -> Bool {
+        guard let slot = hub.registry.peek(child) else { return false }
+        return ([slot] + hub.registry.descendants(of: slot)).contains { hosting.children[$0]?.deferral != nil }
+    }
 
-    /// The child's move, if it is waiting because the instance asked for that.
+    /// The move of the child or of its root, if that is waiting because an instance asked for it.
     package func deferredMove(of child: ChildID, at now: Instant) -> Stall? {
-        guard let waiting = deferral(of: child)?.waiting, waiting.until > now else { return nil }
-        let left = now.duration(to: waiting.until).components.seconds + 1
-        return Stall(child: child, work: .move, since: waiting.since, awaited: "at most \(left) s more")
+        guard let slot = hub.registry.peek(child),
+            let move = ([slot] + hub.registry.ancestors(of: slot)).lazy.compactMap({
+                hosting.children[$0]?.deferredMove
+            })
+            .first, move.until > now
+        else { return nil }
+        let left = now.duration(to: move.until).components.seconds + 1
+        let holder = move.holder == slot ? "" : ", as \(hub.registry.id(of: move.holder)) has asked"
+        return Stall(child: child, work: .move, since: move.since, awaited: "at most \(left) s more\(holder)")
     }
 
-    private func deferral(of child: ChildID) -> MoveDeferral? {
-        hub.registry.peek(child).flatMap { hosting.children[$0]?.deferral }
-    }
+    /// Whether the child has children, which end before it.
+    package func hasChildren(_ child: ChildID) -> Bool { !hub.registry.families.children(of: child).isEmpty }
 
     package func stalls(of children: [ChildID], at now: Instant) -> [Stall] {
         if unstarted.isEmpty { return [] }
@@ -78,6 +87,7 @@ extension HubMachine {
             if hub.hashRangeVerdict(on: slot) == .unsettled, let member = hub.hashRanges.awaited.first {
                 return "\(member) to say which entities it runs"
             }
+            if hosting.awaitsAbsentParent(slot, &hub) { return "its parent to start" }
             if let doubt = hub.doubt(about: .takingOver) { return doubt.awaited }
             if hub.isOnSmallerSide, hub.desiredFact(slot) == .running(.temporary, isNew: false) {
                 return ViewDoubt.nonMemberVotes.awaited
@@ -85,7 +95,9 @@ extension HubMachine {
             return "another node that has it, or had it last"
         }
         if hub.isHalted, let doubt = hub.doubt(about: .resuming) { return doubt.awaited }
+        if hub.endsWithAncestor(slot) { return "the stop of its ancestor" }
         return switch child.phase {
+        case .queued where child.isHeldBack: "its parent to start"
         case .queued: "other initializers on its node"
         case .claiming: "the authority"
         case .waiting where hub.stops[hub.registry.id(of: slot)] != nil: "the next try of its stop"
@@ -98,6 +110,15 @@ extension HubMachine {
 }
 
 extension HubContext {
+    /// The same for a child whose start may have been rolled back, or has not been recorded.
+    mutating func awaitedForPlacement(by child: Child) -> String? {
+        if case let found = registry.find(child.id), isRunning(found), let slot = found.slot {
+            return awaitedForPlacement(by: slot)
+        }
+        guard !child.requires.isEmpty, !candidates.hasMember(meeting: child.requires) else { return nil }
+        return "a member in service with the labels \(child.requires.asLabels)"
+    }
+
     fileprivate mutating func awaitedForPlacement(by slot: Slot) -> String? {
         guard let period = gracePeriod(of: slot) else {
             return awaitedForRoot(by: slot) ?? awaitedForRequirement(by: slot)

@@ -14,11 +14,12 @@
 // `acknowledgements.say` answers an item. `forgive` clears the record of a child's traps.
 
 extension HubMachine {
-    /// The node that decides a stop: the host if it must save the stop, and otherwise the owner.
+    /// The node that decides a stop: the host if it must save the stop or end the children, and otherwise the owner.
     mutating func decider(ofStop child: ChildID) -> NodeName? {
         let found = hub.registry.find(child)
         guard hub.isRunning(found), let slot = found.slot else { return decider(ofSleeper: child, found) }
         if hub.savesStop(of: child, slot), let host = host(of: slot) { return host }
+        if hub.registry.hasChildren(slot), let host = host(of: slot), hub.registry.knowsStarts(host) { return host }
         return hub.ownerOrRefuser(of: child, found, kind: nil)
     }
 
@@ -126,6 +127,7 @@ extension HubMachine {
         if !keepsState, hub.savesStop(of: child, slot) { return saveStop(of: child, request, place) }
         // A restore may have ended while its request waited here. The tombstone would then erase the restored state.
         if !request.work.isUndo, hub.restore.phase(of: child) == .closed, rejectsIfTooOld(request, place) { return }
+        if !request.work.isUndo, let slot, endsChildrenFirst(of: slot, request, place) { return }
         // A rollback's tombstone carries the id of the start, so that a late retry of that start starts nothing.
         let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
@@ -137,6 +139,38 @@ extension HubMachine {
         }
         if !request.work.isUndo { forgive(child, withKind: false) }
         watchStop(recorded.slot, place, position: recorded.position)
+    }
+
+    /// Writes the tombstone of a parent without a saved state, whose descendants have ended.
+    mutating func finishStop(ofParent slot: Slot, for askers: [StopMachine.Asker]) {
+        guard let last = askers.last?.request else { return }
+        let child = hub.registry.id(of: slot)
+        let since = hub.registry.since(last.stamp, at: hub.now)
+        _ = hub.registry.setStopped(
+            child, because: .requested(last.operation), since: since, at: hub.now, into: &hub.step.actions)
+        forgive(child, withKind: false)
+        let others = exchange(&hub.step.waitingTurns, with: askers.flatMap(\.request.chain))
+        defer { hub.step.waitingTurns = others }
+        answer(askers, ofStop: slot, target: nil)
+        reconcile(slot)
+    }
+
+    /// Has the requesters of a stop answered, now that its tombstone is written.
+    private mutating func answer(_ askers: [StopMachine.Asker], ofStop slot: Slot, target: NodeName?) {
+        let isAwaitedInside = hub.treeEnds[slot]?.isAwaitedInside == true
+        for asker in askers {
+            guard let chunk = open(asker.request), case let place = ItemPlace(chunk: chunk, place: asker.place) else {
+                continue
+            }
+            guard isAwaitedInside, !asker.request.chain.isEmpty else {
+                watchStop(slot, place, target: target)
+                continue
+            }
+            // A descendant cannot end before this request is answered.
+            acknowledgements.awaitHolders(
+                .stopped(hosts: [hub.node], holders: 1), hub.registry.stamp(of: slot),
+                hub.registry.replicateAgain(slot), slot, place, &hub)
+        }
     }
 
     /// Answers an operation once the members know of the child's tombstone and its hosts have ended it.
@@ -201,10 +235,20 @@ extension HubMachine {
         switch hub.stops.next(for: child, facts, at: hub.now) {
         case .reconcile: return false
         case .wait(let time): if let time { hub.due.add(.child(hub.registry.reference(to: slot)), at: time) }
-        case .endInstance: hosting.endForStop(slot, &hub)
+        case .endInstance:
+            let chain = hub.stops[child]?.askers.flatMap(\.request.chain) ?? []
+            // An orphan's descendants are orphans too.
+            if hosting.awaitsDescendants(of: slot, hub.isOrphan(slot) ? .shared : .savedStop, &hub) {
+                hub.treeEnds[slot]?.chain = chain
+                return true
+            }
+            let others = exchange(&hub.step.waitingTurns, with: chain)
+            hosting.endForStop(slot, &hub)
+            hub.step.waitingTurns = others
         case .startStateOnly: hosting.beginStateOnly(slot, &hub)
         case .giveUp:
             _ = hub.stops.remove(child)
+            hosting.forgetTreeEnd(slot, &hub)
             if hub.registry.exposure(of: slot).isSpeculative, facts.instance != .running { refuteSpeculation(slot) }
             return false
         }
@@ -240,6 +284,9 @@ extension HubMachine {
             facts.mayStart = hub.doubt(about: .takingOver) == nil && verdict != .unsettled && verdict != .foreign
         }
         facts.isEvacuating = hub.isEvacuating && (facts.instance != .running || isStoreAway || hub.isAuthorityLost)
+        if let end = hub.treeEnds[slot], hub.now < end.deadline.advanced(by: Limits.stopWanted) {
+            facts.hasEndedChildren = hosting.mayGoOnServing(slot, &hub)
+        }
         facts.isMovable = hosted != nil && !hub.registry.exposure(of: slot).isSpeculative
         return facts
     }
@@ -275,19 +322,19 @@ extension HubMachine {
             !hub.settings.sharesStore && hub.registry.desired(of: slot) == .stopped && since <= instance.epoch.stamp
             && hub.registry.erasedUntil(slot) < scope.states
         if endsStart || isSpared {
-            hub.finishStop(of: slot, stop?.cause, scope, askedAt: stop?.askedAt ?? .zero)
+            let end = stop == nil && !isStateOnly ? .finished : stop?.end
+            hub.finishStop(of: slot, stop?.cause, scope, askedAt: stop?.askedAt ?? .zero, for: end)
         } else {
             hub.step.announce(.erased(StoppedChild(instance.child, at: Stamp(erasingUpTo: scope.states), kind: nil)))
         }
         if case .requested? = stop?.cause { forgive(instance.child, withKind: false) }
         hub.registry.pin(slot)
-        for asker in stop?.askers ?? [] {
-            // A request that came after the instance began to end may mean a new process, so it is not answered either.
+        // A request that came after the instance began to end may mean a new process, so it is not answered either.
+        let askers = (stop?.askers ?? []).filter { asker in
             let isLate = !asker.request.work.isUndo && asker.request.stamp > stop?.askedAt ?? .zero
-            if isLate, wasAway || (isDesired && !endsStart) { continue }
-            guard let chunk = open(asker.request) else { continue }
-            watchStop(slot, ItemPlace(chunk: chunk, place: asker.place), target: stop?.target)
+            return !isLate || !(wasAway || (isDesired && !endsStart))
         }
+        answer(askers, ofStop: slot, target: stop?.target)
         reconcile(slot)
         hub.registry.unpin(slot)
     }
@@ -295,6 +342,10 @@ extension HubMachine {
     /// Acknowledges a stop early, because one of the instance's own turns awaits it, and would otherwise deadlock.
     mutating func letGo(_ instance: InstanceID) {
         guard let slot = hosting.letGo(instance, &hub) else { return }
+        for ancestor in hub.registry.ancestors(of: slot) where hub.treeEnds[ancestor] != nil {
+            hub.treeEnds[ancestor]?.isAwaitedInside = true
+            hub.registry.touch(ancestor)
+        }
         for asker in hub.stops.takeAskersInsideCalls(instance.child) {
             guard let chunk = open(asker.request) else { continue }
             let result = ItemResult.decided(.stopped(hosts: [hub.node], holders: 1), stamp: .zero)

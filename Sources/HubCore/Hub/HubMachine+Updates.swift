@@ -21,7 +21,11 @@ extension HubMachine {
         let isAtRest = hosting.updates[slot] == nil && !hosting.isOutdated(slot, &hub)
         let updated = child.updated(to: item.child)
         if isAtRest, child.kind == item.child.kind, updated == child { return false }
-        if isAtRest, let fault = refusal(toUpdate: child, slot, to: item.child.kind) {
+        var fault = isAtRest ? refusal(toUpdate: child, slot, to: item.child.kind) : nil
+        let restarts = isAtRest && fault == nil && updated.arguments != child.arguments
+        let verdict = restarts ? hosting.deferUpdate(of: slot, request, &hub) : .goesOn
+        if verdict == .fails { fault = .startFailed(.deferredUpdate, on: hub.node) }
+        if let fault {
             acknowledgements.say(.decided(.failed(fault), stamp: .zero), place, &hub)
         } else if hub.registry.stamp(of: slot) > request.stamp {
             acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
@@ -30,7 +34,7 @@ extension HubMachine {
         } else if isAtRest, updated.arguments == child.arguments {
             revise(slot, to: updated, by: RequestID(node: hub.incarnation))
             return false
-        } else if !(isAtRest && hosting.beginUpdate(slot, item, request, &hub)) {
+        } else if !(isAtRest && verdict == .goesOn && hosting.beginUpdate(slot, item, request, &hub)) {
             park(.start([item], .update), of: request, at: slot)
         }
         return true

@@ -181,6 +181,8 @@ package struct HubMachine: Machine, Equatable {
         case .speculationConfirmed(let instance): hosting.confirmed(instance, &hub)
         case .instanceWaits(let instance): hosting.startWaits(instance, &hub)
         case .instanceLetGo(let instance): letGo(instance)
+        case .initializerAwaits(let child, let others): hosting.initializer(of: child, awaits: others, &hub)
+        case .instanceAwaitsChildren(let instance): endChildren(before: instance)
         case .instanceDefersMoves(let instance, let limit):
             if let slot = hosting.deferMoves(of: instance, atMost: limit, &hub) { reconcile(slot) }
         case .stopEnded(let instance, let exit, let isFinished): stopEnded(instance, exit, isFinished: isFinished)
@@ -214,6 +216,8 @@ extension HubMachine {
         _read { yield hub.registry }
         _modify { yield &hub.registry }
     }
+
+    package var entityKinds: Set<ProcessKind> { hub.settings.entities }
 
     /// The clock to pass to the next boot of this hub on the same node.
     package var clock: StampClock { hub.registry.clock }

@@ -34,6 +34,8 @@ package indirect enum InstanceEffect: Sendable {
     case cancelBody
     /// Let the process's own code stop waiting for its stop, which in turn waits for that code.
     case releaseOwnStop
+    /// Have the system state hold back the reports of its watches, or release them.
+    case holdReports(Bool)
     /// Ask the system state to postpone the stop until its sends are delivered, and answer with `stopAsked`.
     case postponeStop
 

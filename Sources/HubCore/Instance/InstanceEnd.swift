@@ -111,6 +111,7 @@ extension InstanceEnd {
     init(_ order: StopOrder) {
         switch order.cause {
         case .stopped: self.init(reason: .stopped, refusal: .stopped)
+        case .withAncestor: self.init(reason: .stopped)
         case .shutdown: self.init(reason: .shutdown)
         case .superseded(let route):
             self.init(reason: .superseded, refusal: route.map(Refusal.redirect) ?? .notHere, isGentle: true)

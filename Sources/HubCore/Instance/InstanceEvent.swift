@@ -22,6 +22,7 @@ package indirect enum InstanceEvent: Sendable {
     case resume
     /// Enough members know of the process, so calls and the body need not wait any more.
     case acknowledged
+    case children(ParentOrder.Children)
 
     // The start.
     /// The initializer is still running, and may take this much longer.
@@ -37,6 +38,8 @@ package indirect enum InstanceEvent: Sendable {
     /// The process asks to stop. `isPostponed`: its system state holds the request until its sends are delivered; `nil`
     /// if the system state has not been asked yet.
     case stopAsked(isPostponed: Bool?)
+    /// A process with children is about to ask to stop. That request waits until they have ended.
+    case parentStops
     case bodyEnded(failure: String?)
     /// A snapshot of the state is wanted. `reader` numbers the request, and is `nil` if the snapshot is for the copies.
     case snapshotAsked(reader: UInt64?)

@@ -13,10 +13,12 @@ extension InstanceState {
         var end = InstanceEnd(order)
         // If the process's own code (`isOwn`) or one of its turns (`isAwaited`) waits for this stop, that code is not
         // cancelled, and is released early. Otherwise each would wait for the other.
-        let mayBeOwn = phase != .serving || order.cause == .stopped || order.cause == .superseded(nil)
+        let mayBeOwn = phase != .serving || [.stopped, .withAncestor, .superseded(nil)].contains(order.cause)
         let isOwn = step.facts.awaitsOwnStop && mayBeOwn
         let isAwaited = order.chain.contains(where: mailbox.runs)
         if isOwn || isAwaited { end.isGentle = true }
+        // An ancestor's stop is not certain yet. It goes on without this instance, whose code is released afterwards.
+        let staysBlocked = isOwn && order.cause == .withAncestor
         switch phase {
         case _ where !reportsEnd: step.add(.report(.ended(order.instance, .stopped)))
         case .making: note = .end(end)
@@ -27,11 +29,20 @@ extension InstanceState {
             pause(.lingering(end), until: step.after(order.shutdown))
         case .hidden, .serving:
             begin(end, &step)
-            if isAwaited { step.add(.report(.letGo(order.instance))) }
+            if isAwaited || staysBlocked { step.add(.report(.letGo(order.instance))) }
         case .ending: if isAwaited, order.savesStop { step.add(.report(.letGo(order.instance))) }
         case .ended: break
         }
-        if isOwn { step.add(.releaseOwnStop) }
+        if isOwn, !staysBlocked { step.add(.releaseOwnStop) }
+    }
+
+    /// Handles news of the process's children, and goes on with a stop request that has waited for them.
+    mutating func children(_ stage: ParentOrder.Children, _ step: inout Step) {
+        areChildrenEnding = stage != .goOn
+        step.add(.holdReports(areChildrenEnding))
+        guard stage != .areEnding else { return }
+        let isDue = exchange(&ownStop, with: .unhindered) == .isDue
+        if isDue || wasStopPostponed { stopAsked(isPostponed: !isDue, &step) }
     }
 
     /// Ends an instance whose body has thrown. Its running turns finish first.
@@ -52,6 +63,11 @@ extension InstanceState {
         // The postponed request is part of the last state, so the next instance acts on it, unless that is lost.
         if isPostponed == true, awaitsLastState(step) { return }
         if phase == .ending, wasStopPostponed || end?.stop != nil { return }
+        if ownStop != .unhindered, phase == .serving, let isPostponed, !isHandingOver {
+            if isPostponed { wasStopPostponed = true } else { ownStop = .isDue }
+            isStopAsked = !wasStopPostponed
+            return
+        }
         // The move's target would fence out this instance's save of the stop, so the stop is left to the target.
         if wasStopPostponed, isPostponed == false, let move = pauses.first, move.isMove, case .over = move.stage {
             isStopAsked = false

@@ -33,6 +33,15 @@ package struct InstanceState: Sendable {
         case over
     }
 
+    /// Whether a request to stop waits for the process's children to end.
+    enum OwnStop {
+        case unhindered
+        /// The system state holds the request, or none has come yet.
+        case waits
+        /// The instance ends once its children have.
+        case isDue
+    }
+
     /// Why an instance is paused, and which ``Stage`` values that pause goes through.
     indirect enum Purpose {
         /// Waiting for the initializer. Stages: over.
@@ -139,6 +148,9 @@ package struct InstanceState: Sendable {
     var wasStopPostponed = false
     /// The postponed stop became due after the state had left for a move. The target finishes it if the move succeeds.
     var isStopLeftToTarget = false
+    /// Its children are ending, so its body must not run.
+    var areChildrenEnding = false
+    var ownStop = OwnStop.unhindered
     /// `false` during the `terminate` of an instance that never owned its process. A database must refuse its writes.
     package internal(set) var ownsEpoch = true
     /// It was made for a move, and has not served.
@@ -183,7 +195,9 @@ package struct InstanceState: Sendable {
 
     /// Whether to honor a stop request from outside a turn. A body that was cancelled, as for a move, may ask to stop
     /// only because of that cancellation, so its request is ignored.
-    package var heedsStopOfBody: Bool { isStopAsked || mailbox.isRetired || (phase <= .serving && body != .cancelled) }
+    package var heedsStopOfBody: Bool {
+        isStopAsked || mailbox.isRetired || ownStop != .unhindered || (phase <= .serving && body != .cancelled)
+    }
 
     /// Finishes a turn, and returns the mailbox's result and whether a snapshot will be taken.
     ///
@@ -275,6 +289,11 @@ package struct InstanceState: Sendable {
             step.add(.cancelTurns(mailbox.runningTurns))
 
         case (.stop(let order), _): stop(order, &step)
+        case (.parentStops, .serving)
+        where !isStopAsked && !wasStopPostponed && ownStop == .unhindered && !isHandingOver:
+            ownStop = .waits
+            step.add(.report(.awaitsChildren(id(step))))
+        case (.children(let stage), .serving): children(stage, &step)
         case (.stopAsked(let isPostponed), _): stopAsked(isPostponed: isPostponed, &step)
         case (.bodyEnded(let failure), _):
             body = body == .cancelled ? .due : .over
@@ -328,7 +347,9 @@ package struct InstanceState: Sendable {
         if serves, !isPaused, !mailbox.isSuspended, case let turns = mailbox.open(), !turns.isEmpty {
             step.add(.runTurns(turns))
         }
-        let mayRun = serves && !mailbox.isRetired && !step.facts.isPenalized && !isBodyBarred
+        let mayRun =
+            serves && !mailbox.isRetired && !step.facts.isPenalized && !isBodyBarred
+            && !areChildrenEnding && ownStop == .unhindered
         if body == .runs, !mayRun {
             body = .cancelled
             step.add(.cancelBody)

@@ -331,6 +331,8 @@ extension AskedOperation {
                 || (work.isStart && !work.isSpeculative && fault.dependsOnRegistry && open[position].sent?.view != view)
         {
             outcome = .failed(afterEarlierRequest(fault))
+        } else if case .change = work, case .failed(.refused(let why)) = outcome, stamp != .zero {
+            outcome = .failed(.inDoubt(.refused(why)))
         }
         open[position].items[Int(place)] = .unseen(outcome, stamp)
         return true

@@ -178,6 +178,11 @@ extension DecidedChunks {
 
     package func asker(of number: UInt32) -> NodeName? { chunks.read(number) { $0.asker } }
 
+    /// When the requester gives up.
+    func deadline(of number: UInt32) -> Instant? {
+        chunks.read(number) { $0.forgetAt.advanced(by: .zero - Limits.decidedTime) }
+    }
+
     package func key(of number: UInt32) -> ChunkKey? { chunks.read(number) { $0.key } }
 
     package func state(of item: ItemPlace) -> ItemState? { chunks.read(item.chunk) { $0.state(at: item.place) } }

@@ -77,6 +77,8 @@ package struct ChildAnswer: Equatable, Sendable {
     package var outcome: ChildOutcome
     /// The child's index in the operation, which saves a search when collecting answers.
     package var place: Int
+    /// What a start was still waiting for at its deadline, in words that follow "waits for".
+    package var awaited: String?
 
     package init(_ child: ChildID, _ outcome: ChildOutcome, at place: Int = 0) {
         self.child = child

@@ -35,6 +35,8 @@ package struct StartOrder: Equatable, Sendable {
     package var speculation: Speculation?
     /// Set if only calls wait for the instance. It is then made only when the node's admission control lets it in.
     package var priority: CallPriority?
+    /// The source of the move that has brought the child here.
+    package var formerNode: NodeName?
 
     /// How closely the stored specification must match the caller's.
     package enum Speculation: Equatable, Sendable {
@@ -62,6 +64,21 @@ package struct StartOrder: Equatable, Sendable {
 package struct RenewOrder: Equatable, Sendable {
     package var instance: InstanceID
     package var epoch: Epoch
+}
+
+/// News for a parent whose children end before it.
+package struct ParentOrder: Equatable, Sendable {
+    package enum Children: Equatable, Sendable {
+        /// The parent's body is cancelled and its watches report nothing, but it goes on serving calls.
+        case areEnding
+        /// A parent that has asked to stop may end now.
+        case haveEnded
+        /// The stop was given up.
+        case goOn
+    }
+
+    package var instance: InstanceID
+    package var children: Children
 }
 
 package struct OpenOrder: Equatable, Sendable {
@@ -135,6 +152,8 @@ package struct StopOrder: Equatable, Sendable {
 
     package enum Cause: Equatable, Sendable {
         case stopped
+        /// An ancestor is about to stop. That is not certain yet, so the child keeps its state.
+        case withAncestor
         case shutdown
         /// The child is moving, or runs elsewhere under a higher epoch. Callers are redirected.
         case superseded(Route?)

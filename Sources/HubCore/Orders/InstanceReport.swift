@@ -9,8 +9,12 @@ package enum InstanceReport: Equatable, Sendable {
     /// The instance was started from a caller's specification, and has found no different one stored. Its initializer
     /// is about to run.
     case confirmed(InstanceID)
-    /// One of the instance's own method calls awaits its stop. The stop may be acknowledged before the instance ends.
+    /// The instance's own code awaits its stop, or an ancestor's. That stop need not wait for the instance to end.
     case letGo(InstanceID)
+    /// The initializer of this child waits for these others, which may be its descendants.
+    indirect case initializerAwaits(ChildID, [ChildID])
+    /// A parent has asked to stop, and waits for ``ParentOrder/Children/haveEnded``.
+    case awaitsChildren(InstanceID)
     /// The instance asks to delay its moves by at most this long; `nil` if it is ready to move.
     case defersMoves(InstanceID, atMost: Duration?)
     /// The instance was made as the target of a move, and waits to be opened for calls.

@@ -27,13 +27,19 @@ struct Families: Equatable, Sendable {
         var position: Int
     }
 
-    /// All that a child's fate and owner depend on in its parent's row.
+    /// All that a child's fate, its owner and its waits depend on in its parent.
     struct ParentFacts: Equatable, Sendable {
         let desired: Desired?
         let since: Stamp
         let isStopContested: Bool
         let placedOn: [NodeName]
         let owner: NodeName?
+        let host: NodeName?
+        /// About its entry on this node: whether it has one that has not moved away, whether its children wait for its
+        /// initializer, and whether a drain keeps it.
+        let isHere: Bool
+        let holdsChildrenBack: Bool
+        let isKept: Bool
     }
 
     /// What the children need of their parent's tombstone.
@@ -103,6 +109,11 @@ struct Families: Equatable, Sendable {
         visitChildren(of: parent)
     }
 
+    /// Has the children visited when the parent is next seen, which may by then have changed and changed back.
+    mutating func expectChange(ofParentOf child: Slot) {
+        if let parent = link(of: child)?.parent { families[parent]?.parent = nil }
+    }
+
     mutating func visitChildren(of parent: ChildID) {
         guard let count = families[parent]?.children.count else { return }
         if families[parent]?.unvisited == 0 { queue.append(parent) }
@@ -141,6 +152,28 @@ extension Registry {
         var ancestors: [ChildID] = []
         while ancestors.count < Limits.treeDepth, let link = peek(ancestors.last ?? child).flatMap(families.link(of:)) {
             ancestors.append(link.parent)
+        }
+        return ancestors
+    }
+
+    /// The rows of all descendants, also of those that are stopped and have yet to end.
+    func descendants(of slot: Slot) -> [Slot] {
+        var all: [Slot] = []
+        var generation = [slot]
+        for _ in 0..<Limits.treeDepth where !generation.isEmpty {
+            generation = generation.flatMap { families.children(of: id(of: $0)) }.filter { $0 != slot }
+            all += generation
+        }
+        return all
+    }
+
+    /// The rows of the child's ancestors, its parent first.
+    func ancestors(of slot: Slot) -> [Slot] {
+        var ancestors: [Slot] = []
+        while ancestors.count < Limits.treeDepth, let link = families.link(of: ancestors.last ?? slot),
+            let parent = peek(link.parent), parent != slot
+        {
+            ancestors.append(parent)
         }
         return ancestors
     }

@@ -50,12 +50,15 @@ extension Registry {
     /// Writes a tombstone, as ``setDesired(_:since:for:operationID:scope:at:into:)`` does.
     mutating func setStopped(
         _ id: ChildID, because reason: StopReason, since: Stamp?, lastStop: Stamp = .zero,
-        isUnregistered: Bool = false, at now: Instant, into actions: inout [RegistryAction]
+        cause: ProcessEnd.Cause? = nil, isUnregistered: Bool = false, at now: Instant,
+        into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
         let operationID = reason.operationID(writtenBy: clock.incarnation)
+        var past = DesiredChild.Past(lastStop: lastStop)
+        past.cause = isUnregistered ? nil : cause
         return setDesired(
             .stopped, since: since, for: id, at: find(id), operationID: operationID, scope: reason.scope,
-            past: .init(lastStop: lastStop), as: isUnregistered ? .unregistered : .registered, now, into: &actions)
+            past: past, as: isUnregistered ? .unregistered : .registered, now, into: &actions)
     }
 
     /// Writes and replicates a change of a running child, under a stamp that its writer has chosen.

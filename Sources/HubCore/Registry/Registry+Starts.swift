@@ -75,6 +75,7 @@ extension Registry {
         switch new.content {
         case .stopped:
             past.stopper = past.stopper ?? self.past(of: slot).stopper
+            if since(of: slot) == new.since { past.cause = past.cause ?? self.past(of: slot).cause }
             if new.scope == nil, new.stopReason != .sleep { return past }  // Its `since` is the last stop.
         case .running(let child, _):
             let stopper = since(of: slot) < new.since && hasStarts(child.kind) ? stopReason(of: slot)?.operation : nil
@@ -138,8 +139,10 @@ extension Registry {
     /// Whether the member is known to be newer than 2.0.
     func knowsStarts(_ member: NodeName) -> Bool {
         member == node
-            || peers.indices.contains { peers[$0].isMember && peers[$0].name == member && peers[$0].knowsStarts }
+            || peers.contains { $0.isMember && $0.name == member && $0.knowsStarts == true }
     }
+
+    var hasMemberWithoutStarts: Bool { peers.contains { $0.isMember && $0.knowsStarts == false } }
 
     /// Whether a start of the child that has ended still has an instance, or a descendant with one.
     ///

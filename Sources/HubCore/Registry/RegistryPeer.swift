@@ -41,8 +41,8 @@ struct RegistryPeer: Equatable, Sendable {
     var hasHashRange: Bool?
     /// `false` for a node of 1.6, as its first summary shows. Until then it is assumed to be newer.
     var knowsParents = true
-    /// Whether a summary has shown that it is newer than 2.0.
-    var knowsStarts = false
+    /// Whether it is newer than 2.0; `nil` until its first summary.
+    var knowsStarts: Bool?
     /// With gossip, a node sends its changes only to a few members, who relay them. Whether the peer is one of those.
     var isRecipient = false
     /// The members to which this node relays the peer's changes.

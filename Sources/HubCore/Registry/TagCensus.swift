@@ -31,6 +31,9 @@ package struct TagCensus: Sendable {
         list.reduce(0) { $0 &+ SlotTable.hash($1.id.rawValue) }
     }
 
+    /// Whether the lists of the other members are enough. A majority includes a holder of every acknowledged start.
+    package static func isComplete(without silent: Int, of members: Int) -> Bool { silent == 0 || silent * 2 < members }
+
     /// Adds the whole list of another member.
     package mutating func add(_ list: [ChildID: ProcessKind]) {
         var onlyThere = list

@@ -47,7 +47,9 @@ extension Acknowledgements {
                 guard hasStopped(slot, stamp, position, hosts, hosted, &hub) else { continue }
                 hub.decided.unwatch(slot, place)
                 awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, LogPosition(position), slot, place, &hub)
-            case .moving(let stamp, let position, let host): settleMove(slot, stamp, position, to: host, place, &hub)
+            case .moving(let stamp, let position, let host):
+                if answerIfDeferred(slot, hosted[slot]?.deferredMove, place, &hub) { continue }
+                settleMove(slot, stamp, position, to: host, place, &hub)
             case .holding, .answered, nil: hub.decided.unwatch(slot, place)
             }
         }
@@ -103,6 +105,26 @@ extension Acknowledgements {
         guard hub.activation(of: slot)?.node == host else { return }
         hub.decided.unwatch(slot, place)
         awaitHolders(.changed(holders: 1), stamp, LogPosition(position), slot, place, &hub)
+    }
+
+    /// Tells the requester of a move, just before its deadline, that the move still waits for a deferral.
+    ///
+    /// - Returns: whether it was told.
+    private mutating func answerIfDeferred(
+        _ slot: Slot, _ move: WaitingMove?, _ place: ItemPlace, _ hub: inout HubContext
+    ) -> Bool {
+        // 2.0 would say that the move has no effect.
+        guard let move, move.until > hub.now, let deadline = hub.decided.deadline(of: place.chunk),
+            hub.decided.asker(of: place.chunk).map(hub.registry.knowsStarts) == true
+        else { return false }
+        let due = deadline.advanced(by: .zero - hub.timeToAnswer)
+        guard due <= hub.now else {
+            hub.due.add(.child(hub.registry.reference(to: slot)), at: due)
+            return false
+        }
+        hub.decided.unwatch(slot, place)
+        say(.decided(.failed(.startFailed(.deferredMove, on: hub.node)), stamp: .zero), place, &hub)
+        return true
     }
 
     /// Whether a stop is complete: every possible host has the tombstone or has left, and no instance is left of the

@@ -185,6 +185,12 @@ extension Requests {
         for place in settled.indices where settled[place].outcome == .failed(.rolledBack) {
             if let outcome = spared(settled[place].place, by: operation, &hub) { settled[place].outcome = outcome }
         }
+        if case .start(let children, _) = operation.work {
+            for place in settled.indices {
+                guard case .failed(.deadlinePassed) = settled[place].outcome else { continue }
+                settled[place].awaited = hub.awaitedForPlacement(by: children[settled[place].place])
+            }
+        }
         hub.budget -= settled.count
         if !awaited.isEmpty { for answer in settled { forget(answer.child, awaitedBy: number) } }
         if !operation.work.isUndo { hub.step.answer(number, settled) }  // a rollback has no caller

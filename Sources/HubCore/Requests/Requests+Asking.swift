@@ -180,7 +180,10 @@ extension Requests {
     /// Why the operation's item at `index` cannot go ahead, as far as this node can tell. An owner that runs 1.6 would
     /// not check that.
     private func refusal(of work: AskedOperation.Work, _ index: Int, _ hub: inout HubContext) -> String? {
-        if case .change(let item) = work { return hub.refusal(of: item) }
+        // This node may have missed a stop, so a move is left to its owner. Metadata that is too large cannot be sent.
+        if case .change(let item) = work {
+            return item.host == nil || hub.hasMemberWithoutParents ? hub.refusal(of: item) : nil
+        }
         if case .start(let children, _) = work, let why = hub.refusal(ofRequirement: children[index]) { return why }
         return refusalForParent(work, index, &hub) ?? refusalOfUpdate(work, index, &hub)
     }

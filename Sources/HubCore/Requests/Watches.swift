@@ -82,7 +82,10 @@ struct Watches: Equatable, Sendable {
         let ends = suspected.removeValue(forKey: child) ?? [:]
         for (start, reason) in ends.sorted(by: { $0.key < $1.key }) where hub.end(of: start) == reason {
             guard hub.mayReport(reason, of: child, after: result) else { return postpone(child, &hub) }
-            for id in remove(start).sorted() { hub.step.tell(.watchEnded(OpenWatch(id, start), reason)) }
+            let cause =
+                reason == .stopped ? hub.registry.slot(of: child).flatMap { hub.registry.past(of: $0).cause } : nil
+            let end = ProcessEnd(id: child, reason: reason, cause: cause)
+            for id in remove(start).sorted() { hub.step.tell(.watchEnded(OpenWatch(id, start), end)) }
         }
         check(child, &searches, &hub)
     }
@@ -123,16 +126,23 @@ extension HubContext {
         guard let slot = registry.slot(of: start.child), registry.desired(of: slot) != nil else { return .unknown }
         let since = registry.since(of: slot)
         if let reason = registry.stopReason(of: slot) {
-            if registry.isStopContested(slot) { return nil }
+            // A watcher may replace the process, so its `terminate` must have returned.
+            if registry.isStopContested(slot) || hasInstance(slot) { return nil }
             // An older tombstone says nothing of this start. The search brings the start here, unless it is lost.
             return since < start.since || reason == .sleep ? .unknown : .stopped
         }
         // The registry is behind.
         if since < start.since { return nil }
         let hasSameStarter = start.starter.sequence != 0 && registry.starter(of: slot) == start.starter
-        guard since == start.since || hasSameStarter || since.isOfRestore else { return .unknown }
+        guard since == start.since || hasSameStarter || since.isOfRestore else {
+            return registry.hasRemains(slot, upTo: start.since) ? nil : .unknown
+        }
         // A member may still show the last instance of an earlier start.
         return gaveUp(slot).flatMap { $0.epoch.stamp.time >= since.time ? .gaveUp : nil }
+    }
+
+    private mutating func hasInstance(_ slot: Slot) -> Bool {
+        registry.copies(of: slot).contains { $0.copy.status != .passive && ($0.node == node || isMember($0)) }
     }
 
     /// Whether a search has confirmed an end. If most members have fallen silent, it has only for a tombstone that none

@@ -6,6 +6,7 @@ internal import DequeModule
 //
 // 1. A caller, a rollback or the hub asks this machine for the stop, on the process's host. A process that stops itself
 //    or expires tells its own system state, and first delivers its sends (`Scheduler+Stops.swift`).
+//    A parent waits for its descendants to end (`Hosting+Trees.swift`).
 // 2. The instance ends, and saves its last state with a stop entry (`InstanceState.swift`). From here on the stop is
 //    certain: no instance serves from such a state. The state is saved as due to wake at once, so after a crash an
 //    instance is started that finishes the stop.
@@ -66,6 +67,8 @@ struct StopMachine: Equatable, Sendable {
         /// When to give up unless a caller repeats its request. This node may have been cut off since the last request,
         /// and must not stop a process that has run meanwhile. `nil` if no caller would repeat the request.
         var wantedUntil: Instant?
+        /// What the tombstone tells watchers.
+        var end: ProcessEnd.Cause?
         /// The node to which the child was offered when the stop came.
         var target: NodeName?
         /// The earliest time for the next state-only instance.
@@ -105,6 +108,8 @@ struct StopMachine: Equatable, Sendable {
         var isDecidedHere = true
         /// Whether a state-only instance may start, because no other node can be running the child.
         var mayStart = true
+        /// The child's descendants have begun to end for this stop, so it is not given up with its callers.
+        var hasEndedChildren = false
     }
 
     enum Step: Equatable {
@@ -131,8 +136,8 @@ struct StopMachine: Equatable, Sendable {
 
     // MARK: Asking
 
-    mutating func begin(_ child: ChildID, _ cause: Cause, starter: RequestID) {
-        if stops[child] == nil { stops[child] = Stop(cause: cause, starter: starter) }
+    mutating func begin(_ child: ChildID, _ cause: Cause, starter: RequestID, for end: ProcessEnd.Cause? = nil) {
+        if stops[child] == nil { stops[child] = Stop(cause: cause, starter: starter, end: end) }
     }
 
     /// Takes over the stop of a child that has moved here, unless the child has been started anew since.
@@ -179,7 +184,9 @@ struct StopMachine: Equatable, Sendable {
         stops[child] = stop
         guard let start = facts.start, stop.ends(startOf: start.starter, since: start.since) else { return .giveUp }
         // The callers of an evacuating node repeat their requests to the next host.
-        if let until = stop.wantedUntil, until <= now || facts.isEvacuating { return .giveUp }
+        if let until = stop.wantedUntil, (until <= now && !facts.hasEndedChildren) || facts.isEvacuating {
+            return .giveUp
+        }
         switch facts.instance {
         case .running: return .endInstance
         case .arriving: return .reconcile

@@ -20,7 +20,11 @@ package enum Downtime: Hashable, Sendable {
 
 /// The member on which a child has failed and does not run yet, by the registry. It differs for each try.
 package struct FailedHost: Hashable, Sendable {
-    package enum Stage: Hashable, Sendable { case waiting, starting, gaveUp }
+    package enum Stage: Hashable, Sendable {
+        case waiting, starting, gaveUp
+        /// It has not failed, but has ended on this node because an ancestor is about to stop.
+        case stopping
+    }
 
     package var node: NodeName
     package var epoch: Epoch

@@ -43,6 +43,8 @@ package struct RestartHistory: Hashable, Sendable {
         return runningSince.map { $0.duration(to: now) < gap * 2 } ?? true
     }
 
+    var isFailingToStart: Bool { wasStartFailure && runningSince == nil }
+
     /// Records that an instance has started.
     package mutating func began(at now: Instant) { runningSince = now }
 

@@ -20,6 +20,9 @@ public struct RestartSettings: Hashable, Sendable {
     /// The process then keeps its state, and its calls fail with ``HubError/Code/gaveUp`` until it is restarted. Only
     /// failures of its own code count, so an outage of the store makes none give up.
     public var giveUpAfter: Int?
+    /// Whether each restart of a process also restarts its children, which keep their states. By default, only those
+    /// that have given up start again.
+    public var restartsChildren = false
     /// How long a process rests after a trap, 15 s by default. Make it longer than a node needs to come back.
     public var trapWait = Limits.trapWait
     /// How many processes of a kind must trap within ten minutes to quarantine the whole kind; 3 by default, and `nil` for

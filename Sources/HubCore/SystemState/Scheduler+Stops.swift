@@ -62,12 +62,16 @@ struct SystemStateEnding: Sendable {
 extension Scheduler {
     /// Handles a process's request to stop itself, and returns whether the stop must wait. If the process has
     /// unfinished work, the request is saved, and this instance or a successor stops once it has delivered its sends.
-    package mutating func postponeStopIfNeeded(drainer: SystemTarget? = nil, at wall: WallTime = 0) -> Bool {
+    ///
+    /// - Parameter isParent: its children end first, and the request must survive a crash in that time.
+    package mutating func postponeStopIfNeeded(
+        drainer: SystemTarget? = nil, isParent: Bool = false, at wall: WallTime = 0
+    ) -> Bool {
         guard settings.hasCopies, !isOrphan, !ending.isDue else { return false }
         ending.drainer = drainer ?? ending.drainer
         let remembersCalls = !state.received.isEmpty || state.keysEnd > wall
         let needsDrainer = !running.isEmpty || remembersCalls || !state.callBacks.isEmpty || state.hasStopEntry
-        guard !state.sends.isEmpty || (needsDrainer && ending.drainer != nil) else { return false }
+        guard isParent || !state.sends.isEmpty || (needsDrainer && ending.drainer != nil) else { return false }
         saveStopRequest()
         ending.isPostponed = true
         return true

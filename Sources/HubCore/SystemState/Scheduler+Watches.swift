@@ -34,16 +34,19 @@ package enum WatchChange: Hashable, Sendable {
 /// How far an instance's watches have come, which is not saved.
 struct WatchProgress: Sendable {
     fileprivate var open: [WatchedStart: SendID] = [:]
+    /// The open watches that this instance has made, and not inherited.
+    fileprivate var made: Set<WatchedStart> = []
     fileprivate var lastNumber: UInt64 = 0
     fileprivate var untold: [WatchChange] = []
     /// The reports that wait for a timer.
-    fileprivate var ended: Deque<(watch: OpenWatch, reason: ProcessEnd.Reason)> = []
+    fileprivate var ended: Deque<(watch: OpenWatch, end: ProcessEnd)> = []
     /// The timers that were set for reports, and may not have fired yet.
     fileprivate var timers: [String] = []
     /// Whether the watches come from a predecessor's state, and have yet to be opened.
     var areInherited = false
+    fileprivate var areReportsHeld = false
 
-    var isWorking: Bool { !untold.isEmpty || !ended.isEmpty }
+    var isWorking: Bool { !untold.isEmpty || (!ended.isEmpty && !areReportsHeld) }
 
     fileprivate mutating func open(_ start: WatchedStart, for producer: Stamp) {
         close(start)
@@ -54,6 +57,7 @@ struct WatchProgress: Sendable {
     }
 
     fileprivate mutating func close(_ start: WatchedStart) {
+        made.remove(start)
         if let id = open.removeValue(forKey: start) { untold.append(.closed(OpenWatch(id, start))) }
     }
 
@@ -64,10 +68,25 @@ struct WatchProgress: Sendable {
 }
 
 extension Scheduler {
-    /// Adds a watch, or replaces the one for the same start. Call ``WatchTable/checkRoom(for:)`` first.
+    /// Throws unless these watches may be added. One may replace a predecessor's, but not another of this instance,
+    /// whose method would then never be called.
+    ///
+    /// - Parameter drafted: the watches that the running call of an entity has made, and with `nil` those it has ended.
+    package func check(_ new: [SavedWatch], after drafted: [ChildID: SavedWatch?] = [:]) throws(HubError) {
+        for watch in new {
+            let made = watching.made.contains(watch.start) ? state.watches[watch.start] : nil
+            guard let old = drafted[watch.start.child] ?? made, old.start == watch.start, old != watch else { continue }
+            let why = "\(watch.start.child) has a watch with another call, to \(old.then.call.method)"
+            throw HubError(.invalidConfiguration, "\(why): call unwatch first", outcome: .notExecuted)
+        }
+        try state.watches.checkRoom(for: new)
+    }
+
+    /// Adds a watch, or replaces the one for the same start. Call ``check(_:after:)`` first.
     package mutating func watch(_ watch: SavedWatch) {
         record(.timer(watch.timer))
         watching.open(watch.start, for: producer)
+        watching.made.insert(watch.start)
         if settings.hasCopies { wantsCommit = true }
     }
 
@@ -80,9 +99,12 @@ extension Scheduler {
     }
 
     /// Handles the hub's report that a watched start has ended.
-    package mutating func heard(_ watch: OpenWatch, _ reason: ProcessEnd.Reason) {
-        if watching.open[watch.start] == watch.id { watching.ended.append((watch, reason)) }
+    package mutating func heard(_ watch: OpenWatch, _ end: ProcessEnd) {
+        if watching.open[watch.start] == watch.id { watching.ended.append((watch, end)) }
     }
+
+    /// Holds the reports back while the process's children end, or releases them because its stop was given up.
+    package mutating func holdReports(_ areHeld: Bool) { watching.areReportsHeld = areHeld }
 
     /// Returns what the hub must be told when the instance ends. The watches stay in the state, for a successor.
     package mutating func closeWatches() -> [WatchChange] {
@@ -95,10 +117,12 @@ extension Scheduler {
         guard watching.isWorking || watching.areInherited else { return }
         if state.isStopAsked || isOrphan { return step.watches = closeWatches() }
         if exchange(&watching.areInherited, with: false) {
+            let made = watching.made
             watching.closeAll()
             for watch in state.watches.all { watching.open(watch.start, for: producer) }
+            watching.made = made
         }
-        setTimersForEnded(at: wall)
+        if !watching.areReportsHeld { setTimersForEnded(at: wall) }
         step.watches = exchange(&watching.untold, with: [])
     }
 
@@ -107,13 +131,13 @@ extension Scheduler {
     private mutating func setTimersForEnded(at wall: WallTime) {
         watching.timers = watching.timers.filter { state.timers[$0]?.failures.count == 0 }
         while watching.timers.count < Limits.firingTimers, state.timers.count < Limits.timers + Limits.firingTimers,
-            let (open, reason) = watching.ended.popFirst()
+            let (open, end) = watching.ended.popFirst()
         {
             guard watching.open[open.start] == open.id, let watch = state.watches[open.start] else { continue }
             let name = open.start.name(SavedWatch.endedPrefix)
             remove(watch)
             disown(timer: name)
-            record(.timer(SavedTimer(name, watch.then.call(with: .ended(reason)), at: wall)))
+            record(.timer(SavedTimer(name, watch.call(with: end), at: wall)))
             watching.timers.append(name)
         }
     }

@@ -16,6 +16,8 @@ package struct SchedulerDraft: Sendable {
     private var trial: Scheduler?
     private var isPreview = false
 
+    /// The watches that `appended` makes, and with `nil` those that it ends.
+    package var watches: [ChildID: SavedWatch?] = [:]
     /// Why the call must be undone, if a function that cannot throw has failed in it.
     package var failure: HubError?
 

@@ -93,6 +93,7 @@ extension HubError {
             case unsavableState
             case backingOff
             case gaveUp
+            case deferred
         }
 
         private let wrapped: Wrapped
@@ -211,5 +212,8 @@ extension HubError {
         /// The process has failed ``RestartSettings/giveUpAfter`` times, and does not run until it is restarted. The
         /// message names the failure.
         public static let gaveUp = Code(.gaveUp)
+        /// The process has deferred its moves for longer than the deadline of a move or an update. The move takes place
+        /// later, and the update does not.
+        public static let deferred = Code(.deferred)
     }
 }

@@ -238,6 +238,8 @@ package enum Limits {
     package static let parallelMoves = 256
     /// How long before a drain's deadline the moves begin that their instances have deferred.
     package static let deferredMove = retention + .seconds(1)
+    /// How long before its deadline a move or an update is told that it still waits for a deferral.
+    package static let deferralAnswer: Duration = .milliseconds(150)
     /// Move offers queued while incoming moves are at their limit. Further offers are declined.
     package static let waitingOffers = 4_096
     /// Targets of one move that are tried before its source waits.

@@ -89,7 +89,7 @@ extension StopOrder.Cause {
 
     package var kind: Kind {
         switch self {
-        case .stopped: .stopped
+        case .stopped, .withAncestor: .stopped
         case .shutdown: .shutdown
         case .superseded: .superseded
         }

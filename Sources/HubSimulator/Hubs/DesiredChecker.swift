@@ -124,7 +124,8 @@ struct DesiredChecker {
                 break
             }
             if isUnchanged { held.check(holders, hub, answer) }
-        case .failed(.deadlinePassed), .failed(.inDoubt), .failed(.leaving), .failed(.rolledBack):
+        case .failed(.deadlinePassed), .failed(.inDoubt), .failed(.leaving), .failed(.rolledBack),
+            .failed(.startFailed(.deferredMove, _)):
             loosen(&entry, work, until: now + Self.longestInFlight)
             fall(&entry, work, hub)
         case .failed(.startFailed): fall(&entry, work, hub)

@@ -98,6 +98,8 @@ extension History.Answer {
         case .started, .stopped, .changed: self = .done
         case .failed(.alreadyStarted): self = .alreadyStarted
         case .failed(.unknown), .failed(.unknownParent): self = .unknownProcess
+        case .failed(.startFailed(.deferredUpdate, _)): self = .deferred
+        case .failed(.startFailed(.deferredMove, _)): self = .unknown
         case .failed(.startFailed(let fault, _)): self = fault.refusal?.code == .gaveUp ? .gaveUp : .startFailed
         case .failed(.deadlinePassed), .failed(.inDoubt): self = .unknown
         case .failed: self = .refused

@@ -39,7 +39,7 @@ struct HookChecker {
             .memberChanged,
             .locked, .redistributed, .quorumChanged, .sizeChanged, .searched, .loadSeen, .undeclared, .traps, .erased,
             .signalled, .unregisteredExpected, .hashRangesUnanswered, .wakeRefused, .saving, .fitness, .votes,
-            .moveDeferred, .stateDropped, .failingKind, .watchEnded:
+            .moveDeferred, .stateDropped, .failingKind, .watchEnded, .moveIsDue, .deferralOverruled:
             break
         }
     }

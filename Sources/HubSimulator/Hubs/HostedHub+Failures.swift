@@ -9,7 +9,7 @@ extension HostedHub {
         let before = exchange(&failedHosts[row.child], with: row.failedOn)
         // A restart on request begins without failures, so the row between the two would have none.
         if let before, let after = row.failedOn, before.node == name, after.node == name, before.stage == .gaveUp,
-            after.stage != .gaveUp
+            after.stage != .gaveUp, after.stage != .stopping
         {
             complain(.contract, "\(row.child) has given up, and is tried again by itself")
         }

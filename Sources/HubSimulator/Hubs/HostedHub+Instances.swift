@@ -166,7 +166,7 @@ extension HostedHub {
             world.isDivided(instance.id.child, of: id)
                 || !instance.checker.isSealed
                     && (settings.migration is ColdSwap || !settings.handovers.contains(instance.behaviour.kind))
-        case .superseded(nil), .shutdown: order.dropsState
+        case .superseded(nil), .shutdown, .withAncestor: order.dropsState
         }
     }
 

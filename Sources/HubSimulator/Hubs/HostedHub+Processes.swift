@@ -25,6 +25,7 @@ extension HostedHub {
         facts.hasBody = hasCode
         facts.terminates = hasCode
         facts.hearsRole = hasCode && copying.hasReplicas
+        if case .made = event { world.recorder?.change(number, on: self) { $0.made = world.now } }
         let old = instance.id
         let wasHidden = instance.life.phase == .hidden
         let isPerforming = !instance.effects.isEmpty
@@ -113,6 +114,9 @@ extension HostedHub {
             let time = time(of: instance)
             let isOverdue = time > .milliseconds(450) && instance.checker.isSealed && !instance.checker.isStopping
             later(.instance(number, .bodyEnded(failure: nil)), after: isOverdue ? 3 * time : time)
+        case .holdReports(let areHeld):
+            change(schedulerOf: number) { $0.holdReports(areHeld) }
+            wakeScheduler(number, after: 0)
         case .postponeStop: askToStop(number)
         case .renewed(let epoch):
             if instance.stream != nil { tell(.renewed(number, epoch)) }
@@ -130,7 +134,9 @@ extension HostedHub {
             ask(.copies(id)) { .replyWaits(number, $0, changed: changed) }
         case .begin(.recover(let start), let id):
             ask(.recovery(number, id)) { .recoveryAsked($0, start.activating(instance.order.child)) }
-        case .begin(.terminate, let id): later(.instance(number, .done(id)), after: time(of: instance))
+        case .begin(.terminate, let id):
+            world.recorder?.change(number, on: self) { $0.terminated = world.now }
+            later(.instance(number, .done(id)), after: time(of: instance))
         case .begin(let work, let id): later(.works(number, work, id), after: chance.within(0...100_000))
         case .startBody: world.recorder?.change(number, on: self) { $0.ran = $0.ran ?? world.now }
         case .setTimer(nil), .warn, .hide, .releaseOwnStop, .changedOutsideTurn, .cancelTaking: break

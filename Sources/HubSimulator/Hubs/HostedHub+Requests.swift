@@ -60,7 +60,10 @@ extension HostedHub {
         case .quit:
             world.recorder?.asked(.stop, instance.id.child, as: .max, within: 0, on: self)
             ends(number, .normal)
-        default: report(.defersMoves(instance.id, atMost: .seconds(2)))
+        default:
+            // One limit is shorter than the deadlines of the requests, and one is longer.
+            world.recorder?.change(number, on: self) { $0.hasDeferred = true }
+            report(.defersMoves(instance.id, atMost: .seconds(number % 2 == 0 ? 2 : 6)))
         }
     }
 

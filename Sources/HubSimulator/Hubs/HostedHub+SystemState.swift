@@ -120,14 +120,17 @@ extension HostedHub {
     }
 
     func askToStop(_ number: UInt64) {
+        let isParent = instances[number].map { machine.hasChildren($0.id.child) } == true
+        if isParent { post(.parentStops, to: number) }
         let mayPostpone = instances[number]?.life.mayPostponeStop == true
-        post(.stopAsked(isPostponed: mayPostpone ? postponeStopIfNeeded(number) : nil), to: number)
+        post(.stopAsked(isPostponed: mayPostpone ? postponeStopIfNeeded(number, isParent) : nil), to: number)
         wakeScheduler(number, after: 0)
     }
 
-    private func postponeStopIfNeeded(_ number: UInt64) -> Bool {
+    private func postponeStopIfNeeded(_ number: UInt64, _ isParent: Bool = false) -> Bool {
         let drainer = instances[number].flatMap { self.drainer(of: $0.id.child) }
-        return change(schedulerOf: number) { $0.postponeStopIfNeeded(drainer: drainer, at: wall) } == true
+        return change(schedulerOf: number) { $0.postponeStopIfNeeded(drainer: drainer, isParent: isParent, at: wall) }
+            == true
     }
 
     // MARK: Turns

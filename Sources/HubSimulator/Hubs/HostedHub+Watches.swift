@@ -123,11 +123,11 @@ extension HostedHub {
             rawValue: String(decoding: call.arguments.dropFirst(9), as: UTF8.self))
     }
 
-    func heard(_ watch: OpenWatch, _ reason: ProcessEnd.Reason) {
+    func heard(_ watch: OpenWatch, _ end: ProcessEnd) {
         world.recorder?.fired(watch, on: self)
         let watcher = instances.first { $0.value.systemState?.writer.scheduler.producer == watch.id.producer }
         guard let number = watcher?.key else { return }
-        change(schedulerOf: number) { $0.heard(watch, reason) }
+        change(schedulerOf: number) { $0.heard(watch, end) }
         wakeScheduler(number, after: 0)
     }
 

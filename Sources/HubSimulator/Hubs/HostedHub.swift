@@ -286,7 +286,7 @@ extension HostedHub {
         case .send(let message, let peer): send(message, to: peer)
         case .startInstances(let orders): for order in orders { make(order) }
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .stopInstances, .renewInstances,
-            .suspendInstances, .resumeInstances, .acknowledgeInstances, .sleepInstances:
+            .suspendInstances, .resumeInstances, .acknowledgeInstances, .sleepInstances, .tellParents:
             break
         case .countTurns(let instances): for instance in instances { count(instance) }
         case .passivateInstances(let instances): passivate(instances)
@@ -326,7 +326,7 @@ extension HostedHub {
         case .searched(let number, let result):
             guard let goOn = watchQuestions.removeValue(forKey: number) else { return searched(number, result) }
             if case .unsure = result {} else { goOn(self) }
-        case .watchEnded(let watch, let reason): heard(watch, reason)
+        case .watchEnded(let watch, let end): heard(watch, end)
         case .erased(let stop): tell(.stopped([stop], isAwaited: true))
         case .stateDropped(let child, _, _): excuseDroppedState(of: child)
         case .signalled(let child, let signal): change(feedOf: child) { [now] in $0.signalled(signal, at: now) }

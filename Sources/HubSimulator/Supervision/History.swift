@@ -51,6 +51,8 @@ package struct History: Sendable {
 
     package enum Answer: Sendable {
         case done, alreadyStarted, unknownProcess, startFailed, gaveUp
+        /// An update has met a deferral.
+        case deferred
         /// Any other error with the outcome `notExecuted`.
         case refused
         /// An error with the outcome `unknown`, or no answer.
@@ -80,8 +82,13 @@ package struct History: Sendable {
         package let arguments: Int
         package let node: String
         package let began: Time
+        /// When its initializer returned.
+        package var made: Time?
         /// When it first reached `run()`.
         package var ran: Time?
+        /// When its `terminate` began.
+        package var terminated: Time?
+        package var hasDeferred = false
         package var hasFailed = false
         /// Whether `prepareHandoverState` has thrown.
         package var hasWithheldState = false

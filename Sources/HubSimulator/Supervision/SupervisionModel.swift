@@ -8,7 +8,7 @@
 package struct SupervisionModel {
     /// One broken rule.
     package struct Finding: Sendable, CustomStringConvertible {
-        package enum Rule: Sendable { case answer, stop, outcome, instance, place, watch }
+        package enum Rule: Sendable { case answer, stop, outcome, instance, place, watch, order }
 
         package let rule: Rule
         package let time: Time
@@ -38,6 +38,8 @@ package struct SupervisionModel {
         let all =
             possible.ids.flatMap { possible[$0] }.map { ($0.id, $0.answered, fault(of: $0)) }
             + history.instances.map { ($0.id, $0.ran ?? $0.began, fault(of: $0)) }
+            + history.instances.map { ($0.id, $0.began, fault(ofFirst: $0)) }
+            + history.instances.map { ($0.id, $0.ended, fault(ofLast: $0)) }
             + history.looks.map { ($0.id, $0.time, fault(of: $0)) }
         guard let (id, time, fault) = all.filter({ $0.2 != nil }).min(by: { $0.1 < $1.1 }), let fault else {
             return nil
@@ -59,7 +61,7 @@ package struct SupervisionModel {
         let steps = possible.family(of: id, in: span).flatMap { possible[$0] }.filter { step in
             if case .change = step.verb { return false }
             // One that fails may have ended an instance first.
-            let hasActed = ![.alreadyStarted, .refused, .gaveUp].contains(step.answer)
+            let hasActed = ![.alreadyStarted, .refused, .gaveUp, .deferred].contains(step.answer)
             return step.verb != .watch && hasActed && step.span.overlaps(span)
         }
         return steps.count + instances(of: id, in: span).count(where: \.hasFailed)
@@ -111,6 +113,10 @@ package struct SupervisionModel {
             return isOrphan || isOvertaken ? nil : "nothing has stopped it or its parent"
         case .startFailed: return mayThrow(step.id, in: step.span) ? nil : "no initializer can have thrown"
         case .gaveUp: return mayKeep && hasFailed(step.id, before: step.answered) ? nil : "it has not failed"
+        case .deferred:
+            let isDeferred =
+                spec.existing == .update && instances(of: step.id, in: step.span).contains(where: \.hasDeferred)
+            return isDeferred ? nil : "nothing has deferred it"
         case .refused:
             let differs = others.contains { $0.parent != spec.parent || $0.needsLabel != spec.needsLabel }
             let isStuck =
@@ -154,7 +160,7 @@ package struct SupervisionModel {
                 $0.spec?.parent != nil || $0.spec?.needsLabel == true || history.rareKinds.contains($0.spec?.kind ?? "")
             }
             return isMove && isBound ? nil : "there is no reason"
-        case .alreadyStarted: return "only a start can say that"
+        case .alreadyStarted, .deferred: return "only a start can say that"
         case .unknown: return nil
         }
     }
@@ -195,7 +201,54 @@ package struct SupervisionModel {
         let mayHaveGivenUp =
             hasFailed(watch.id, before: span.lowerBound)
             || instances(of: watch.id, in: span).contains(where: \.hasFailed)
-        return isReplaced || mayHaveGivenUp || possible.mayBeAbsent(watch.id, in: span) ? nil : "that start goes on"
+        guard isReplaced || mayHaveGivenUp || possible.mayBeAbsent(watch.id, in: span) else {
+            return "that start goes on"
+        }
+        // An instance that ran before any end could be is one of the watched start.
+        guard hasRecovered(at: fired), !mayHaveGivenUp, possible.isCalm(span),
+            !possible.mayBeAbsent(watch.id, in: watch.span)
+        else { return nil }
+        let left = instances(of: watch.id, in: fired...fired).first { $0.ran ?? .max < watch.asked && $0.ended > fired }
+        return left.map { "\($0.name) has not ended" }
+    }
+
+    // MARK: - The order within a tree
+
+    /// The instances of the parent on the same node at this time; none if the parent is in doubt.
+    private func parents(of child: History.Instance, at time: Time) -> [History.Instance] {
+        let parents = Set(possible.starts(of: child.id, in: child.began...time).map { $0.spec?.parent })
+        guard parents.count == 1, case let parent?? = parents.first, hasRecovered(at: time) else { return [] }
+        return instances(of: parent, in: time...time).filter { $0.node == child.node }
+    }
+
+    /// A child's first instance on a node waits for its parent's initializer, unless the one before has failed.
+    private func fault(ofFirst child: History.Instance) -> Breach? {
+        guard instances[child.id]?.contains(where: { $0.node == child.node && $0.began < child.began }) == false,
+            let parent = parents(of: child, at: child.began).last, parent.began < child.began,
+            parent.made ?? parent.ended > child.began
+        else { return nil }
+        // During a move, the parent still runs at its source.
+        let last = instances[parent.id]?.last { $0.began < parent.began }
+        if let last, last.made == nil || last.ended > child.began { return nil }
+        return (.order, "\(child.name) begins before the initializer of \(parent.name) has ended")
+    }
+
+    /// A child that runs beside its parent when that is stopped ends before the parent's `terminate`.
+    private func fault(ofLast child: History.Instance) -> Breach? {
+        guard let ran = child.ran, child.ended < .max else { return nil }
+        for parent in history.instances where parent.node == child.node && !parent.hasFailed {
+            guard let end = parent.terminated, ran < end, end < child.ended,
+                parents(of: child, at: end).contains(where: { $0.id == parent.id && $0.began == parent.began })
+            else { continue }
+            // Only stops can have ended the parent, and it ran before them.
+            let steps = possible.family(of: parent.id, in: end...end).flatMap { possible[$0] }.filter {
+                $0.verb != .watch && $0.span.overlaps(end - Possibilities.lag...end)
+            }
+            guard !steps.isEmpty, steps.allSatisfy({ $0.verb == .stop && $0.asked > max(ran, parent.ran ?? .max) })
+            else { continue }
+            return (.order, "\(child.name) ends after its parent has begun to terminate")
+        }
+        return nil
     }
 
     // MARK: - What runs

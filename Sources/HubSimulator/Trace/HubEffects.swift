@@ -30,6 +30,8 @@ extension HubEffect: Described {
         case .unsealInstances(let instances): (.unsealInstances, "unseal \(instances)")
         case .suspendInstances(let instances): (.suspendInstances, "suspend \(instances)")
         case .resumeInstances(let instances): (.resumeInstances, "resume \(instances)")
+        case .tellParents(let orders):
+            (.stopInstances, "children of \(orders, each: { "\($0.instance) \(shown: $0.children)" })")
         case .acknowledgeInstances(let instances): (.acknowledgeInstances, "acknowledge \(instances)")
         case .passivateInstances(let instances): (.stopInstances, "doze \(instances)")
         case .sleepInstances(let instances): (.stopInstances, "sleep \(instances)")
@@ -85,7 +87,9 @@ extension HubNote: Described {
         case .quorumChanged(let hasQuorum, let members, let size):
             (.quorumChanged, "\(hasQuorum ? "quorum" : "no quorum"), \(members) of \(size)")
         case .stateDropped(let child, _, _): (nil, "the kept state of \(child) is dropped")
-        case .watchEnded(let watch, let reason): (nil, "watched \(watch.start.child): \(reason.rawValue)")
+        case .watchEnded(let watch, let end): (nil, "watched \(watch.start.child): \(end.reason.rawValue)")
+        case .moveIsDue(let instance, _): (nil, "\(instance.child) is told of its move")
+        case .deferralOverruled(let child): (nil, "deferral of \(child) is overruled")
         case .erased(let stop): (nil, "erase \(stop.child) up to \(stop.stamp)")
         case .signalled(let child, let signal): (nil, "the readers of \(child) hear \(reflecting: signal)")
         // No simulated hub has a configuration that changes.

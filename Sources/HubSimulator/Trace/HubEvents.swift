@@ -63,6 +63,8 @@ extension HubEvent: Described {
         case .instanceWaits(let instance): (.instanceWaits, "waits for the hub: \(instance)")
         case .instanceDefersMoves(let instance, let limit):
             (.instanceWaits, "\(limit == nil ? "allows" : "defers") moves: \(instance)")
+        case .initializerAwaits(let child, _): (.instanceWaits, "the initializer of \(child) waits for children")
+        case .instanceAwaitsChildren(let instance): (.instanceWaits, "its stop waits for its children: \(instance)")
         case .instanceLetGo(let instance): (.instanceWaits, "its stop is waited for by its own turn: \(instance)")
         case .instanceSealed(let instance, let state):
             (.instanceSealed, "sealed: \(instance), version \(state.version)")

@@ -223,7 +223,8 @@ struct HubInspection {
         guard let root, let host = all.first(where: { $0.open[root] != nil }), isSettled(host),
             host.machine.home(of: root) == host.name,
             let other = all.first(where: { $0.open[child] != nil }), other !== host, isSettled(other),
-            other.machine.home(of: child) != nil
+            other.machine.home(of: child) != nil,
+            !isBesideParent(child, on: other)
         else { return root != nil }
         other.complain(.trees, "\(child) runs here, and its root \(root) on \(host.name)")
         return true
@@ -325,7 +326,13 @@ struct HubInspection {
     /// fault.
     private func checkPlace(_ child: ChildID, _ host: HostedHub) {
         guard isSettled(host), let owner = host.machine.home(of: child), owner != host.name else { return }
+        if isBesideParent(child, on: host) { return }
         host.complain(.orphan, "\(child) runs here and belongs to \(owner) (S11)")
+    }
+
+    /// A parent that cannot move keeps its children. Its own place is checked.
+    private func isBesideParent(_ child: ChildID, on host: HostedHub) -> Bool {
+        hubs.trees.parent(of: child).flatMap { host.open[$0] } != nil
     }
 
     /// Whether the node has had time to move its children since its view changed.

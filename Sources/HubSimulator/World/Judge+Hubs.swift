@@ -33,6 +33,7 @@ extension Violation.Rule {
             case .instance: .placement
             case .place: .orphan
             case .watch: .watch
+            case .order: .trees
             }
     }
 }

@@ -33,7 +33,8 @@ extension ByteWriter {
     }
 
     /// Writes the entries' pasts as the last extension field, unless none has one. Each begins with a byte, whose four
-    /// lowest bits say which stamps follow. The next two are `hasUsersArguments` and `isChange`.
+    /// lowest bits say which stamps follow. The next two are `hasUsersArguments` and `isChange`, and the seventh says
+    /// that a cause follows.
     private mutating func pasts(of desiredEntries: [DesiredChild]) throws(WireFault) {
         guard desiredEntries.contains(where: { $0.past != DesiredChild.Past() }) else { return }
         try extensionField(ByteReader.pastsField) { field in
@@ -42,9 +43,10 @@ extension ByteWriter {
                     operation.map { Stamp(time: $0.sequence, incarnation: $0.caller) }
                 }
                 let parts = [past.lastStop == .zero ? nil : past.lastStop, past.originalSince] + operations
-                let bits = parts.map { $0 != nil } + [past.hasUsersArguments, past.isChange]
+                let bits = parts.map { $0 != nil } + [past.hasUsersArguments, past.isChange, past.cause != nil]
                 field.u8(bits.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
                 for case let stamp? in parts { field.stamp(stamp) }
+                if let cause = past.cause { field.text(cause.text, cutTo: Limits.errorTextBytes) }
             }
         }
     }
@@ -170,6 +172,7 @@ extension ByteReader {
         var past = DesiredChild.Past(lastStop: parts[0] ?? .zero, originalSince: parts[1], starter: operations[0])
         past.stopper = operations[1]
         (past.hasUsersArguments, past.isChange) = (bits & 16 != 0, bits & 32 != 0)
+        if bits & 64 != 0 { past.cause = ProcessEnd.Cause(text: try text(limit: Limits.errorTextBytes)) }
         return past
     }
 

@@ -10,8 +10,9 @@ extension HubProcess {
     /// Has one of this process's methods called once, when another process has ended.
     ///
     /// The watch names the start that is current now, so a move, a restart or a failover is no end. If the process does
-    /// not run, the method is called at once. The watch belongs to this process's state, like a send, and keeps it
-    /// awake. Watching the same start again replaces the watch. <doc:Trees> has an example.
+    /// not run, the method is called at once, unless this node is about to start it as a declared child. The watch belongs to this process's state, like a send, and keeps it
+    /// awake. A new instance's watch replaces its predecessor's, and the same instance may repeat its own.
+    /// <doc:Trees> has an example.
     ///
     /// This waits for one answer from the other members, because this node's registry may be behind. To watch many
     /// processes, pass them together.
@@ -21,7 +22,8 @@ extension HubProcess {
     ///   - then: runs now, with a stand-in for the end, which it must pass on unchanged to a method of the given
     ///     process. If that method throws, it is treated like the method of a send.
     /// - Throws: ``HubError``: ``HubError/Code/unsupportedKind`` for a process that may sleep,
-    ///   ``HubError/Code/invalidConfiguration`` for one of another hub or if `then` does not pass on the end once,
+    ///   ``HubError/Code/invalidConfiguration`` for one of another hub, for one that this instance watches already with
+    ///   another method or other arguments, or if `then` does not pass on the end once,
     ///   ``HubError/Code/partitioned`` if no majority answers, and ``HubError/Code/overloaded`` beyond 100 000 watches.
     ///   Nothing is watched then.
     public func watch<Other: HubProcess, T>(_ process: Other, then: @Sendable (Self, ProcessEnd) async throws -> T)
@@ -48,13 +50,20 @@ extension HubProcess {
             watches.append(SavedWatch(start, then: call))
         }
         // Checked apart from the edit, which would otherwise copy all watches in each call of an entity.
-        try systemState.state.withLock { try $0.scheduler.state.watches.checkRoom(for: watches) }
+        try systemState.state.withLock { state in
+            let checked: Void? = try id.info?.inOpenCall { call throws(HubError) in
+                try state.scheduler.check(watches, after: call.draft.watches)
+                for watch in watches { call.draft.watches[watch.start.child] = watch }
+            }
+            if checked == nil { try state.scheduler.check(watches) }
+        }
         try changeScheduler(onlyAppends: true) { [watches] in for watch in watches { $0.watch(watch) } }
     }
 
     /// Ends the watch of a process, if there is one. Its method is not called, even if the process has already ended.
     public func unwatch(_ process: some HubProcess) {
         guard id.info?.systemState != nil, process.id.hub.shown == id.hub.shown else { return }
+        id.info?.inOpenCall { $0.draft.watches[process.id.child] = .some(nil) }
         try? changeScheduler(onlyAppends: true) { [child = process.id.child] in $0.unwatch(child) }
     }
 }
@@ -71,6 +80,11 @@ extension Hub {
 
     /// Catches up with the members, and returns the starts that new watches of these children name.
     fileprivate func currentStarts(of children: [ChildID]) async throws -> [WatchedStart] {
+        let end = CallFrame.current.limit ?? Clock.elapsed().advanced(by: runtime.calls.callDeadline)
+        try await runtime.untilDeclared(children, atMost: Clock.elapsed().duration(to: end))
+        if let child = children.first(where: { runtime.isDeclaring($0) && !runtime.isKnown($0) }) {
+            throw HubError(.deadlineExceeded, "\(child) is declared, and has not started yet", outcome: .notExecuted)
+        }
         let result = Promise<SearchResult>()
         guard let number = runtime.handler.searches.add({ result.fulfill($0) }) else { throw runtime.left() }
         runtime.driver.postSoon(.watches(.targetsAsked(number, children)))

@@ -8,6 +8,19 @@ extension CallServer {
     /// Whether the calling code belongs to a process, or runs for a call that a process waits for.
     var isInsideProcess: Bool { Placement.current?.process != nil || !CallFrame.current.chain.isEmpty }
 
+    func hasChildren(_ instance: Instance) -> Bool {
+        instance.kind.entity == nil && !table.registryEntries(of: instance.owner.hub, under: instance.child).isEmpty
+    }
+
+    /// Passes on a process's own request to stop, as ``InstanceInfo/requestStop(always:isParent:)`` does.
+    @discardableResult
+    func requestStop(of info: InstanceInfo, always: Bool) -> Bool {
+        guard let instance = info.instance, hasChildren(instance) else { return info.requestStop(always: always) }
+        // The request is saved in the system state, which is made on first use.
+        if instance.copies?.hasState == true { _ = systemState(of: info, instance.kind) }
+        return info.requestStop(always: always, isParent: true)
+    }
+
     /// The instances among `children` that cannot end until the calling code returns, so that the caller would deadlock
     /// if it waited for their end. Either the caller is their initializer, `run()` or `terminate`, or one of their
     /// turns is waiting for it.

@@ -22,15 +22,27 @@ extension ProcessCode {
         defer { scope.end() }
         return try await CallFrame.$current.withValue(CallFrame(in: scope)) { try await run(body) }
     }
+
+    /// Tells the hub which processes an initializer waits for. Its children among them would otherwise wait for it.
+    func awaits(_ children: [ChildID], of hub: HubID) {
+        if site.code == .starting, hub == owner.hub { owner.report(.initializerAwaits(child, children)) }
+    }
 }
 
 extension NodePart {
     /// Records a wait of the current task. Pass the result to `waits.remove`.
     func note(_ wait: Waits.Wait, in scope: TurnScope) -> Waits.Ticket {
-        defer { if scope.outermost.transition != nil { home?.calls.watchTransition(scope.outermost) } }
-        return waits.add(wait, in: scope)
+        let ticket = waits.add(wait, in: scope)
+        guard let code = scope.outermost.transition else { return ticket }
+        if case .remote(let call) = wait, isWaitingChild(call.id) { code.awaits([call.id.child], of: call.id.hub) }
+        home?.calls.watchTransition(scope.outermost)
+        return ticket
     }
 
+    /// Whether the process has a parent and no instance.
+    fileprivate func isWaitingChild(_ id: ProcessID) -> Bool {
+        table[id].map { $0.route == nil || $0.isComing } == true && table.registryEntry(id)?.parent != nil
+    }
 }
 
 extension CallDriver {
@@ -39,8 +51,11 @@ extension CallDriver {
         guard let code = scope.transition, waits.watch(scope, for: .cycles) else { return }
         let action: @Sendable () -> Void = {
             self.waits.unwatch(scope, for: .cycles)
+            let hasAwaitedChild = self.waits.hasAwaitedChild(code.id)
             guard !scope.hasEnded, self.waits.newest(of: [scope.id]) != nil else { return }
-            self.watchTransition(scope, after: Backoff.pause(after: time, in: ProbeLimits.interval))
+            // An initializer that has waited for one of its children through another node may do so for the next.
+            let pause = hasAwaitedChild ? .zero : Backoff.pause(after: time, in: ProbeLimits.interval)
+            self.watchTransition(scope, after: max(pause, ProbeLimits.interval.lowerBound))
             var carrier = WaitProbe(id: self.mintTurn(), stalled: [])
             carrier.source = .init(hub: code.owner.hub, child: code.child, isStart: code.site.code == .starting)
             // With the lowest initiator id, the probe stops at any call that is queued in a mailbox. That mailbox sends
@@ -69,6 +84,7 @@ extension CallDriver {
     ///
     /// - Returns: the turns of this node that are waited for.
     func follow(_ awaited: WaitProbe.Awaited, with probe: CycleProbe, as carrier: WaitProbe) -> [TurnID] {
+        reportIfAwaitedByParent(awaited, carrier)
         let local = transitions(of: awaited)
         let others = zip(awaited.children, local).filter { $1.isEmpty }.map(\.0)
         if !others.isEmpty, carrier.hops < Limits.chainTurns, let peers = switchboard?.connections,
@@ -86,7 +102,16 @@ extension CallDriver {
     func probedTransitions(by probe: WaitProbe) {
         var carrier = probe
         guard let cycle = probe.cycle, let awaited = carrier.awaited.take() else { return }
+        reportIfAwaitedByParent(awaited, carrier)
         chase(cycle, from: transitions(of: awaited).flatMap(\.self), as: carrier)
+    }
+
+    /// Tells the hub if a probe from an initializer on this node has arrived at children that have yet to start.
+    private func reportIfAwaitedByParent(_ awaited: WaitProbe.Awaited, _ carrier: WaitProbe) {
+        guard let source = carrier.source, source.isStart, source.hub == awaited.hub else { return }
+        let children = awaited.children.filter { isWaitingChild(ProcessID(hub: awaited.hub, child: $0)) }
+        guard !children.isEmpty else { return }
+        waits.noteAwaitedChild(by: ProcessID(hub: source.hub, child: source.child))?.awaits(children, of: awaited.hub)
     }
 
     /// For each child, the turns that hold up its start or end on this node.

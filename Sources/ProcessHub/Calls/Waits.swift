@@ -56,6 +56,8 @@ final class Waits: Sendable {
         var watched: Set<Watch> = []
         /// The transitions that have an entry.
         var transitions: [ProcessID: Set<TurnID>] = [:]
+        /// The transitions whose probes have found a waiting child since they last sent one.
+        var awaitingChildren: Set<ProcessID> = []
         var broadcasts = (until: Instant(nanoseconds: .min), names: 0)
     }
 
@@ -92,6 +94,17 @@ final class Waits: Sendable {
     }
 
     func transitions(of id: ProcessID) -> [TurnID] { state.withLock { $0.transitions[id]?.sorted() ?? [] } }
+
+    /// - Returns: the process's transition, if it waits on this node.
+    func noteAwaitedChild(by id: ProcessID) -> ProcessCode? {
+        state.withLock { state in
+            guard let turn = state.transitions[id]?.max() else { return nil }
+            state.awaitingChildren.insert(id)
+            return state.entries[turn]?.waits.values.first?.scope.outermost.transition
+        }
+    }
+
+    func hasAwaitedChild(_ id: ProcessID) -> Bool { state.withLock { $0.awaitingChildren.remove(id) != nil } }
 
     /// Counts `names` process ids against the rate limit on broadcast probes, and returns whether they may be sent.
     func admitsBroadcast(of names: Int, at now: Instant) -> Bool {

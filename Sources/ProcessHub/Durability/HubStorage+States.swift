@@ -131,7 +131,7 @@ extension HubStorage {
     }
 
     /// The next page of all states, without their chunks. The first page waits for pending writes.
-    func records(after last: ChildID?) async throws -> [StoredRecord] {
+    func records(after last: ChildID?, limit: Int = Limits.storePage) async throws -> [StoredRecord] {
         let page = try await reader.inTime { [self] in
             if last == nil {
                 let isWritten = Latch()
@@ -140,7 +140,7 @@ extension HubStorage {
                 writer.afterWrites(of: [""]) { _ in isWritten.open() }
                 _ = await isWritten.waitUnlessCancelled()
             }
-            return try await store.states(of: hub, after: last, limit: Limits.storePage)
+            return try await store.states(of: hub, after: last, limit: limit)
         }
         guard page.allSatisfy({ $0.key.child > last ?? "" }) else {
             throw Fault(description: "the store's pages of states are not in order")

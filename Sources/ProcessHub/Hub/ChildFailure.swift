@@ -43,7 +43,8 @@ extension HubError {
         case .unknown:
             self.init(.unknownProcess, "child \(child) does not exist", outcome: .notExecuted)
         case .unknownParent(let parent):
-            let why = "its parent or ancestor \(parent) does not exist, or sleeps: start that first, without `idle`"
+            let why =
+                "its parent or ancestor \(parent) does not exist, is stopping, or sleeps: start that first, without `idle`"
             self.init(.unknownProcess, "\(child): \(why)", outcome: .notExecuted)
         case .startFailed(let fault, let node):
             self.init(fault, of: child, on: node)
@@ -104,7 +105,9 @@ extension HubError {
             }
             // A host uses the code `startFailed` only if it could not load the saved state, so report that as
             // `notStored`.
-            self.init(code == .startFailed ? .notStored : code, "\(child) on \(node): \(reason)", outcome: .notExecuted)
+            self.init(
+                code == .startFailed ? .notStored : code, "\(child) on \(node): \(reason)",
+                outcome: fault == .deferredMove ? .unknown : .notExecuted)
         case .timedOut:
             self.init(
                 .startFailed, "\(child) on \(node): its initializer did not return in time", outcome: .notExecuted,

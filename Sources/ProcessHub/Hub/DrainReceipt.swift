@@ -28,6 +28,8 @@ public struct DrainReceipt: Hashable, Sendable {
     public internal(set) var moved: [Moved] = []
     /// The children that are still on the node or have an activity running there, with the reasons.
     public internal(set) var failed: [Failed] = []
+    /// The processes that had deferred their moves for longer than the drain could wait.
+    public internal(set) var overruled: [ProcessID] = []
 
     /// Whether the node is empty.
     public var isComplete: Bool { failed.isEmpty }

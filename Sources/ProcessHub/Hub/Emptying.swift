@@ -8,6 +8,7 @@ internal import Synchronization
 final class Emptying: Sendable {
     private struct State {
         var moved: [DrainReceipt.Moved] = []
+        var overruled: [ProcessID] = []
         var reasons: [ChildID: String] = [:]
     }
 
@@ -20,6 +21,7 @@ final class Emptying: Sendable {
             state.withLock { $0.moved.append(DrainReceipt.Moved(hub: hub, child: child, to: target)) }
         case .moveFailed(let child, let target, let why):
             state.withLock { $0.reasons[child] = "\(why.text), while moving to \(target)" }
+        case .deferralOverruled(let child): state.withLock { $0.overruled.append(ProcessID(hub: hub, child: child)) }
         default: break
         }
     }
@@ -31,6 +33,7 @@ final class Emptying: Sendable {
         let state = state.withLock { $0 }
         var receipt = DrainReceipt()
         receipt.moved = state.moved
+        receipt.overruled = state.overruled
         receipt.failed = left.sorted().map { child in
             DrainReceipt.Failed(hub: hub, child: child, why: state.reasons[child] ?? "no member accepted it")
         }

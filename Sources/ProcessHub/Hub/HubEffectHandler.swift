@@ -34,6 +34,8 @@ final class HubEffectHandler: Sendable {
     let drainResult = Mutex<(moved: Int, left: [ChildID])>((0, []))
     /// The children that end with this node because no member took them.
     let shutDown = Mutex<Set<ChildID>>([])
+    /// The children whose deferrals the current drain has ended early.
+    private let overruled = Mutex<[ChildID]>([])
     /// The drain in progress on a node that keeps running.
     private let emptying = Mutex<Emptying?>(nil)
     private let hooks: HubHooks
@@ -138,7 +140,7 @@ final class HubEffectHandler: Sendable {
         case .startInstances(let orders):
             instances.start(orders, for: owner)
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .renewInstances, .suspendInstances,
-            .resumeInstances, .acknowledgeInstances, .sleepInstances:
+            .resumeInstances, .acknowledgeInstances, .sleepInstances, .tellParents:
             for (instance, order) in effect.instanceOrders { instances.post(order, to: instance, of: owner) }
         case .countTurns(let activations): count(activations)
         case .passivateInstances(let activations): passivate(activations)
@@ -160,6 +162,7 @@ final class HubEffectHandler: Sendable {
         case .ask(let action): authorityClient?.ask(action)
         case .place: break  // by `HubDistribution`
         case .drained(let moved, let failed):
+            logOverruledDeferrals()
             if let emptying = emptying.withLock({ $0 }) {
                 emptying.isOver.open()
             } else {
@@ -263,7 +266,9 @@ extension HubEffectHandler {
         case .stateDropped(let child, let kind, let state):
             instances.deliverSends(in: state, of: child, kind, for: owner)
         case .signalled(let child, let signal): systemStates.signalled(child, signal)
-        case .watchEnded(let watch, let reason): systemStates.heard(watch, reason)
+        case .watchEnded(let watch, let end): systemStates.heard(watch, end)
+        case .moveIsDue(let instance, let time): instances.instance(instance, of: owner)?.noteMove(within: time)
+        case .deferralOverruled(let child): overruled.withLock { $0.append(child) }
         case .searched(let number, let result): searches.answer(number, result)
         case .unregisteredExpected:
             hasUnregistered.store(true, ordering: .relaxed)
@@ -317,6 +322,15 @@ extension HubEffectHandler {
         let last = calls.observatory.memory.withLock { $0.failures[id]?.error } ?? ""
         instances.failureLog.note(
             message, of: id, kind, ["failures": "\(failures)", "lastFailure": "\(Escaped(last))"])
+    }
+
+    private func logOverruledDeferrals() {
+        let children = overruled.withLock { exchange(&$0, with: []) }
+        guard !children.isEmpty else { return }
+        let shown = children.prefix(10).map { Escaped($0.rawValue).description }.joined(separator: ", ")
+        logger.warning(
+            "the drain could not wait for processes that deferred their moves",
+            metadata: ["overruled": "\(children.count)", "children": "\(shown)"])
     }
 
     private func log(_ note: KindNote) {

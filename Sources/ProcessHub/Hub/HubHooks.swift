@@ -61,6 +61,7 @@ final class HubHooks: Sendable {
         case .loadSeen(let node, let load, let before):
             dispatcher.tell(.scoreboardUpdated, ScoreboardUpdate(node: node, load: load, before: before))
         case .informed, .refusedStamp, .searched, .sizeChanged, .moveFailed, .traps, .erased, .signalled, .watchEnded,
+            .moveIsDue, .deferralOverruled,
             .unregisteredExpected, .hashRangesUnanswered, .wakeRefused, .saving, .fitness, .votes, .failingKind,
             .stateDropped:
             break

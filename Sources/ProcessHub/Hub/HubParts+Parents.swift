@@ -19,6 +19,8 @@ extension HubPart {
             process.awaitsOwnStop { [weak tracker, count = parents.count] in
                 for ancestor in stopped { tracker?.stopArrived(at: ancestor, on: self.calls.name, of: count) }
             }
+            // An instance that serves tells its hub when it is ordered to end, but `init` and `terminate` get no order.
+            if process.phase != .serving { process.owner.report(.letGo(process.activation)) }
         }
     }
 

@@ -123,6 +123,7 @@ final class OperationTracker: Sendable {
         try calls.refuseBeforeStart("hub \(hub)", as: .unknown)
         let ticket = CallFrame.current.turn.map { calls.note(.operation { self.awaited(in: hub) }, in: $0) }
         defer { calls.waits.remove(ticket) }
+        CallFrame.current.turn?.outermost.transition?.awaits(children, of: hub)
         return try await outcome()
     }
 
@@ -148,12 +149,18 @@ final class OperationTracker: Sendable {
         await ended.wait()
         let state = state.withLock { $0 }
         if let fault = state.fault { throw fault }
+        let awaited = Dictionary(state.answers.lazy.compactMap { answer in answer.awaited.map { (answer.child, $0) } })
+        { $1 }
         let decided = byIndex(state.answers, state.refused) ?? byChild(state.answers)
         var outcome = OperationOutcome(isRolledBack: state.isRolledBack)
         outcome.children.reserveCapacity(children.count)
         for (index, child) in children.enumerated() {
             if let failure = state.refused[index] {
                 outcome.children.append((child, .failed(failure)))
+            } else if !awaited.isEmpty, let awaited = awaited[child], case .failed(let fault)? = decided(index, child) {
+                var error = HubError(fault, of: child)
+                error.message += ". It waits for \(awaited)"
+                outcome.children.append((child, .failed(ChildFailure(child, error))))
             } else if let decision = decided(index, child) {
                 outcome.children.append((child, .done(decision)))
             } else {

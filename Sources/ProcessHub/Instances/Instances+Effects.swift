@@ -33,6 +33,7 @@ extension Instances: InstanceHost {
         case .leave(let remains): leave(remains, of: instance)
         case .forget:
             calls.server.stopWatchingForChanges(of: instance)
+            instance.noteMove(within: nil)
             refile(instance, isUnreachable: false)
             if instance.phase == .ended { instance.info.release(instance) }
         case .runTurns(let turns): calls.server.run(turns, in: instance)
@@ -42,6 +43,7 @@ extension Instances: InstanceHost {
         case .cancelBody: instance.state.withLock { $0.task }?.cancel()
         case .releaseOwnStop:
             for tell in instance.state.withLock({ exchange(&$0.inFlightWork.ownStops, with: []) }) { tell() }
+        case .holdReports(let areHeld): instance.info.systemState?.change { $0.scheduler.holdReports(areHeld) }
         case .postponeStop: instance.info.requestStop(always: true)
         case .renewed(let epoch):
             instance.copies?.renewed(under: epoch)

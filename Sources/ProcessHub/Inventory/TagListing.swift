@@ -7,14 +7,33 @@ internal import HubCore
 ///
 /// The stores come after the members, so that a process which falls asleep meanwhile is in one of the two.
 struct TagListing {
+    enum Sleepers {
+        case none, all
+        /// Those that can be of this kind. An entity's id begins with its kind, so other entities are not read.
+        case reachable(ProcessKind)
+    }
+
+    /// How long the members are waited for. A majority must answer, because one of them has every acknowledged start.
+    enum Patience {
+        /// All of them must answer.
+        case all
+        /// As long as a call would wait.
+        case full
+        /// Briefly, if that is enough for a majority.
+        case brief
+    }
+
     private let hub: ProcessListing
     private let tag: String
-    private let members: [Member]
+    /// The members that have answered, including this node.
+    private(set) var members: [Member]
+    /// The others, except for those that have handed their processes over and left.
+    private(set) var silent: [Member] = []
     private(set) var census: TagCensus
     /// The sleepers whose stored data cannot be decoded, and that may therefore have the tag.
     private(set) var unreadable: [ChildID] = []
 
-    init(of tag: String, in hub: ProcessListing, includingSleepers: Bool) async throws(HubError) {
+    init(of tag: String, in hub: ProcessListing, _ sleepers: Sleepers, patience: Patience) async throws(HubError) {
         try ChildRules.check(tags: [tag], of: "the request")
         try await hub.whenInformed()
         let own = hub.children(tagged: tag)
@@ -22,26 +41,49 @@ struct TagListing {
         self.tag = tag
         members = hub.members
         census = TagCensus(own)
-        let hasSleepers = try await askMembers(TagQuestion(tag: tag, digest: TagCensus.digest(of: own)))
-        if includingSleepers, hasSleepers { try await readStores() }
+        let hasSleepers = try await askMembers(TagQuestion(tag: tag, digest: TagCensus.digest(of: own)), patience)
+        switch sleepers {
+        case .all where hasSleepers: try await readStores(for: nil)
+        case .reachable(let kind) where hasSleepers: try await readStores(for: kind)
+        case .none, .all, .reachable: break
+        }
         try await settleDisputes()
         if hub.isPartitioned { throw HubError(refused: .partitioned, "the tag \(tag)", outcome: .notExecuted) }
     }
 
     /// - Returns: whether any member knows of sleepers.
-    private mutating func askMembers(_ question: TagQuestion) async throws(HubError) -> Bool {
+    private mutating func askMembers(_ question: TagQuestion, _ patience: Patience) async throws(HubError) -> Bool {
         let others = members.filter { $0.name != hub.calls.name }
-        let lists = try await answers(of: others) { [self] in try await list(of: $0, question) }
+        let results = await others.concurrentMap { [self] member -> (member: Member, list: Result<TagPage, HubError>) in
+            do throws(HubError) {
+                return (member, .success(try await list(of: member, question, isBrief: patience == .brief)))
+            } catch {
+                return (member, .failure(error))
+            }
+        }
+        let failures = results.compactMap { member, list in
+            if case .failure(let error) = list { (member: member, error: error) } else { nil }
+        }
+        if let fault = failures.first(where: { $0.error.code != .partitioned || patience == .all }) {
+            throw fault.error
+        }
+        guard TagCensus.isComplete(without: failures.count, of: members.count) else {
+            if patience == .brief { return try await askMembers(question, .full) }
+            throw failures[0].error
+        }
+        silent = failures.map(\.member)
+        members.removeAll { member in failures.contains { $0.member.name == member.name } }
+        let lists = results.compactMap { try? $0.list.get() }
         for case let list? in lists.map(\.children) { census.add(Dictionary(list.map { ($0.id, $0.kind) }) { $1 }) }
         return hub.storage.map { $0.hasSleepers || lists.contains(where: \.hasSleepers) } ?? false
     }
 
     /// All pages of a member's list, as one.
-    private func list(of member: Member, _ first: TagQuestion) async throws -> TagPage {
+    private func list(of member: Member, _ first: TagQuestion, isBrief: Bool) async throws(HubError) -> TagPage {
         var question = first
         var all: [(id: ChildID, kind: ProcessKind)] = []
         while true {
-            guard let rows = try await ask(member, StoreInquiry(.tagged, [question.row])) else {
+            guard let rows = try await ask(member, StoreInquiry(.tagged, [question.row]), isBrief: isBrief) else {
                 return TagPage(hasSleepers: false, children: nil)
             }
             let page = TagPage(rows: rows)
@@ -52,15 +94,18 @@ struct TagListing {
         }
     }
 
-    private mutating func readStores() async throws(HubError) {
-        try await hub.checkReplicaStores()
-        var last: ChildID?
-        repeat {
+    /// - Parameter kind: `nil` for all kinds.
+    private mutating func readStores(for kind: ProcessKind?) async throws(HubError) {
+        // This would wait for a silent member, which the result names anyway.
+        if silent.isEmpty { try await hub.checkReplicaStores() }
+        let stores = hub.storage?.isShared == false ? members.map(\.name) : [hub.calls.name]
+        var scan = SleeperScan(for: kind, entities: hub.driver.inspect { $0.entityKinds })
+        while let next = scan.next {
             try checkStillWanted("the stores were read; `includingSleepers: false` leaves them out")
             var pages = StatePages()
-            let question = StoreInquiry(.heads, about: last.map { [$0] } ?? [])
-            for page in try await hub.inquiries.askStores(question) { pages.add(page) }
-            for (id, states) in pages.merged where !id.isSystem {
+            let question = StoreInquiry(.heads, HeadsQuestion(after: next.after, limit: next.limit).rows)
+            for page in try await hub.inquiries.ask(stores.map { ($0, question) }) { pages.add(page) }
+            for (id, states) in pages.merged where !id.isSystem && scan.covers(id) {
                 let stored = StoredCopies(states)
                 if stored.isUndecodable, !hub.isKnown(id) {
                     unreadable.append(id)
@@ -68,8 +113,8 @@ struct TagListing {
                     census.add(stored: child)
                 }
             }
-            last = pages.horizon
-        } while last != nil
+            scan.advance(past: pages.horizon)
+        }
     }
 
     private mutating func settleDisputes() async throws(HubError) {
@@ -90,15 +135,19 @@ struct TagListing {
         }
     }
 
-    /// Repeats a question for as long as a call would wait.
+    /// Repeats a question for as long as a call would wait, or only briefly.
     ///
     /// - Returns: `nil` if the member was handing its processes to the others, and has left.
-    private func ask(_ member: Member, _ question: StoreInquiry) async throws(HubError) -> [StoredState]? {
-        let end = CallFrame.current.explicitLimit ?? Clock.elapsed().advanced(by: hub.calls.callDeadline)
+    private func ask(_ member: Member, _ question: StoreInquiry, isBrief: Bool = false) async throws(HubError)
+        -> [StoredState]?
+    {
+        var end = CallFrame.current.explicitLimit ?? Clock.elapsed().advanced(by: hub.calls.callDeadline)
+        if isBrief { end = min(end, Clock.elapsed().advanced(by: Limits.tagPatience)) }
         while hub.members.contains(where: { $0.name == member.name }), Clock.elapsed() < end {
-            let time = min(Limits.tagAnswer, Clock.elapsed().duration(to: end) / 2)
+            let time = min(Limits.tagAnswer, Clock.elapsed().duration(to: end) / (isBrief ? 1 : 2))
             let rows: [StoredState]?
             do { rows = try await hub.inquiries.askIfKnown(member.name, question, within: time) } catch {
+                if isBrief { break }
                 try? await Task.sleep(for: Limits.copyRetry)
                 if Task.isCancelled { break }
                 continue

@@ -55,3 +55,22 @@ extension TagCensus.Entry {
         StoredState(child: child, version: version.bytes, value: rulesOut ? [1] : [])
     }
 }
+
+/// Asks for a page of the heads of a store's states. The topic is `heads`.
+struct HeadsQuestion {
+    let after: ChildID?
+    let limit: Int
+}
+
+extension HeadsQuestion {
+    /// 2.0 sends and reads only the id. So for the first page, that is the lowest one there is.
+    init(rows: [StoredState]) {
+        let limit = rows.first.flatMap { Int($0.value.text) } ?? Limits.storePage
+        self.init(
+            after: rows.first?.version == [1] ? nil : rows.first?.child, limit: min(max(1, limit), Limits.storePage))
+    }
+
+    var rows: [StoredState] {
+        [StoredState(child: after ?? " ", version: after == nil ? [1] : [], value: Array("\(limit)".utf8))]
+    }
+}

@@ -34,6 +34,12 @@ struct KnownDowntimes {
 
 extension Node {
     func refusal(of call: RemoteCall, toFailed entry: RegistryEntry) -> HubError? {
+        if entry.failedOn?.stage == .stopping {
+            // A send waits, because the stop may yet be given up.
+            if call.once?.awaitsCommit == true { return nil }
+            return HubError(
+                .processStopped, "\(call.place): the process has ended with its ancestor", outcome: .notExecuted)
+        }
         guard let host = entry.failedOn,
             let (report, time) = answer(about: ProcessID(hub: call.id.hub, child: entry.id), from: host)
         else { return nil }

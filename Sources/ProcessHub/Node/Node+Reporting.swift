@@ -77,7 +77,8 @@ extension Node {
         let failed = receipt.failed.prefix(listing).map {
             DrainSummary.Failure(hub: $0.hub.rawValue, id: $0.child.rawValue, why: $0.why)
         }
-        return DrainSummary(moved: receipt.moved.count, left: receipt.failed.count, failed: failed)
+        return DrainSummary(
+            moved: receipt.moved.count, left: receipt.failed.count, failed: failed, overruled: receipt.overruled.count)
     }
 
     /// The members that this node saw die, and that have neither returned nor been dismissed.

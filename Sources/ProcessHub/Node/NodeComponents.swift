@@ -118,6 +118,7 @@ final class NodeComponents: Sendable {
         await all.concurrentMap { await $0.empty(within: time) }.reduce(into: DrainReceipt()) { receipt, part in
             receipt.moved += part.moved
             receipt.failed += part.failed
+            receipt.overruled += part.overruled
         }
     }
 

@@ -33,7 +33,9 @@ extension HubRuntime {
             return try await ownStorage.states(after: ids.first, withUnreadable: true)
                 .batches(bytes: 2 * Limits.storeBatchBytes).first ?? []
         case .heads:
-            return try await ownStorage.records(after: ids.first).map(StoredState.init).map { state in
+            let page = HeadsQuestion(rows: question.states)
+            return try await ownStorage.records(after: page.after, limit: page.limit).map(StoredState.init).map {
+                state in
                 guard let copy = try? state.copy() else {
                     return state.value.isEmpty ? state : StoredState(undecodable: state.child, version: state.version)
                 }

@@ -241,8 +241,8 @@ extension SystemStateDriver: SystemStateDelegate {
     }
 
     /// Handles the machine's report that a watched process has ended.
-    func heard(_ watch: OpenWatch, _ reason: ProcessEnd.Reason) {
-        state.withLock { $0.watchers[watch.id.producer] }?.change { $0.scheduler.heard(watch, reason) }
+    func heard(_ watch: OpenWatch, _ end: ProcessEnd) {
+        state.withLock { $0.watchers[watch.id.producer] }?.change { $0.scheduler.heard(watch, end) }
     }
 
     private func warn(of warnings: Scheduler.Warnings, _ instance: Instance) {

@@ -52,10 +52,14 @@ final class Instance: Sendable {
         var ownStops: [@Sendable () -> Void] = []
         /// Stands for `terminate` in call chains, if the next instance starts only after this one has ended.
         var lastTurn: TurnID?
+        /// When the instance ends at the latest for a move that it defers, and what its code waits on for that news.
+        fileprivate var moveDue: Instant?
+        fileprivate var moveNews: Latch?
         fileprivate var ended: Latch?
 
         fileprivate var isEmpty: Bool {
-            timer == nil && readers.isEmpty && ownStops.isEmpty && lastTurn == nil && ended == nil
+            timer == nil && readers.isEmpty && ownStops.isEmpty && lastTurn == nil && ended == nil && moveDue == nil
+                && moveNews == nil
         }
     }
 
@@ -198,5 +202,36 @@ final class Instance: Sendable {
     /// - Parameter tell: called when the stop arrives, to unblock that code.
     func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void) {
         state.withLock { $0.inFlightWork.ownStops.append(tell) }
+    }
+}
+
+// MARK: - Deferred moves
+
+extension Instance {
+    var timeUntilMove: Duration? {
+        state.withLock { $0.inFlightWork.moveDue }.map { max(.zero, Clock.elapsed().duration(to: $0)) }
+    }
+
+    /// - Parameter time: `nil` if no move waits for the instance any more.
+    func noteMove(within time: Duration?) {
+        state.withLock { state -> Latch? in
+            if time == nil, state.box.isEmpty { return nil }
+            state.inFlightWork.moveDue = time.map(Clock.elapsed().advanced(by:))
+            return state.inFlightWork.moveNews.take()
+        }?.open()
+    }
+
+    /// - Returns: `nil` if the task is cancelled, or the instance has ended.
+    func untilMoveIsDue() async -> Duration? {
+        while !Task.isCancelled, phase != .ended {
+            if let time = timeUntilMove { return time }
+            let news = state.withLock { state -> Latch? in
+                guard state.inFlightWork.moveDue == nil, state.life.phase != .ended else { return nil }
+                if state.inFlightWork.moveNews == nil { state.inFlightWork.moveNews = Latch() }
+                return state.inFlightWork.moveNews
+            }
+            _ = await news?.waitUnlessCancelled()
+        }
+        return nil
     }
 }

@@ -9,6 +9,7 @@ final class InstanceInfo: Sendable {
     struct Facts: Equatable, Sendable {
         var activation = Activation.fresh
         var role = Role.active
+        var formerNode: NodeName?
         var metadata: [String: MetadataValue] = [:]
         var tags: Set<String> = []
         /// The registry's metadata and tags, if hooks gave this instance different ones.
@@ -79,6 +80,7 @@ final class InstanceInfo: Sendable {
     /// - Parameter child: the child of the order, as hooks have altered it.
     func belong(to instance: Instance, _ order: StartOrder, as child: Child, _ activation: Activation) {
         var facts = Facts(activation: activation, role: order.role, metadata: child.metadata, tags: child.tags)
+        facts.formerNode = order.formerNode
         if order.child.metadata != child.metadata || order.child.tags != child.tags {
             facts.registered = RegistryValues(metadata: order.child.metadata, tags: order.child.tags)
         }
@@ -107,13 +109,17 @@ final class InstanceInfo: Sendable {
 
     /// Requests that the child be stopped and that this instance end after its running turns.
     ///
-    /// - Parameter always: whether the request also holds if `run()` was cancelled for a move, suspension or end.
+    /// - Parameters:
+    ///   - always: whether the request also holds if `run()` was cancelled for a move, suspension or end.
+    ///   - isParent: whether the process has children, which end first.
     /// - Returns: `false` if the request was ignored.
     @discardableResult
-    func requestStop(always: Bool) -> Bool {
+    func requestStop(always: Bool, isParent: Bool = false) -> Bool {
         guard let instance, always || instance.read({ $0.heedsStopOfBody }) else { return false }
+        if isParent { instance.post(.parentStops) }
         let isPostponed =
-            instance.read({ $0.mayPostponeStop }) ? systemState?.postponeStopIfNeeded(of: instance) == true : nil
+            instance.read({ $0.mayPostponeStop })
+            ? systemState?.postponeStopIfNeeded(of: instance, isParent: isParent) == true : nil
         instance.post(.stopAsked(isPostponed: isPostponed))
         if isPostponed == true { systemState?.proceed() }
         return true

@@ -231,12 +231,12 @@ extension SystemStateCell {
     }
 
     /// See ``Scheduler/postponeStopIfNeeded(drainer:at:)``.
-    func postponeStopIfNeeded(of instance: Instance) -> Bool {
+    func postponeStopIfNeeded(of instance: Instance, isParent: Bool = false) -> Bool {
         guard instance.role == .active else { return false }
         begin(instance, isFirst: false)
         let drainer = instance.owner.systemStates?.drainer(of: instance.child)
         let wall = instance.owner.systemStates?.wall ?? 0
-        return state.withLock { $0.scheduler.postponeStopIfNeeded(drainer: drainer, at: wall) }
+        return state.withLock { $0.scheduler.postponeStopIfNeeded(drainer: drainer, isParent: isParent, at: wall) }
     }
 
     /// If the instance is handing over, tells the members which hooks for its failed sends are still running (see

@@ -262,4 +262,6 @@ package struct DrainSummary: Codable, Sendable {
     package var left: Int
     /// The first of the processes that are left.
     package var failed: [Failure]
+    /// How many deferrals have ended early; `nil` from a member that runs 2.0.
+    package var overruled: Int?
 }

@@ -70,7 +70,8 @@ struct DrainCommand: AsyncParsableCommand {
         if target.admin.json {
             Screen.print(data)
         } else {
-            print("\(route.name): \(answer.moved) moved, \(answer.left) left".escaped)
+            let overruled = answer.overruled.flatMap { $0 > 0 ? ", \($0) deferrals overruled" : nil } ?? ""
+            print("\(route.name): \(answer.moved) moved, \(answer.left) left\(overruled)".escaped)
             for failure in answer.failed { print("  \(failure.id): \(failure.why)".escaped) }
         }
         if answer.left > 0 { throw ExitCode(1) }

@@ -365,6 +365,7 @@ final class HubCluster {
                 node.instances[instance] = .running
             }
         case .acknowledgeInstances(let instances): node.unacknowledged.subtract(instances.map(\.child))
+        case .tellParents: break
         case .passivateInstances(let instances):
             let (passivating, busy) = (
                 instances.filter { idle.contains($0.child) }, instances.filter { !idle.contains($0.child) }

@@ -67,6 +67,65 @@ struct ParentTests {
         cluster.run(.seconds(30))
     }
 
+    @Test("children wait for their root's move only once no member runs 2.0", arguments: [false, true])
+    func deferred(hasOlderMember: Bool) throws {
+        let cluster = tree()
+        _ = move("root", to: "a", cluster)
+        let older = cluster["c"].incarnation
+        cluster.censor = { message in
+            guard hasOlderMember, case .registry(var registry) = message, registry.birth.incarnation == older else {
+                return message
+            }
+            if case .compare(var summary) = registry.body {
+                summary.knowsStarts = false
+                registry.body = .compare(summary)
+            } else if case .compared(var summary, let buckets) = registry.body {
+                summary.knowsStarts = false
+                registry.body = .compared(summary, buckets: buckets)
+            }
+            return .registry(registry)
+        }
+        cluster.run(.seconds(60))
+        let root = try #require(cluster["a"].instances.keys.first { $0.child == "root" })
+        cluster.post(.instanceDefersMoves(root, atMost: .seconds(30)), to: "a")
+        #expect(move("root", to: "b", cluster) == .failed(.startFailed(.deferredMove, on: "a")))
+        #expect(cluster.hosts(of: "root") == ["a"] && cluster.hosts(of: "grandchild") == [hasOlderMember ? "b" : "a"])
+        cluster.run(.seconds(25))
+        #expect(isTogether(cluster, on: "b"))
+    }
+
+    @Test("a stop that meets a pause while the children end is given up, and they start again")
+    func givenUp() throws {
+        let cluster = tree()
+        _ = move("root", to: "c", cluster)
+        cluster.run(.seconds(2))
+        let slow = try #require(cluster["c"].instances.keys.first { $0.child == "c-1" })
+        cluster.lingering = [slow]
+        _ = outcome(cluster.stop(["root"], on: "a", StopOptions(deadline: .seconds(1))), cluster)
+        #expect(cluster.hosts(of: "root") == ["c"] && cluster.hosts(of: "grandchild").isEmpty)
+        cluster.renew("c")
+        cluster.view(of: Self.names)
+        cluster["c"].instances[slow] = nil
+        cluster.post(.instanceEnded(slow, .stopped), to: "c", after: 100_000_000)
+        cluster.run(.seconds(20))
+        #expect(isTogether(cluster))
+    }
+
+    @Test("children wait for the grace period of a parent inside the tree")
+    func grace() {
+        let cluster = tree { $0.registry.lostNodeGrace = ["patient": .seconds(20)] }
+        let all = [child("mid", under: "root", kind: "patient"), child("leaf", under: "mid")]
+        _ = outcome(cluster.start(all, on: "a"), cluster)
+        _ = move("root", to: "c", cluster)
+        cluster.run(.seconds(2))
+        cluster.kill("c")
+        cluster.view(of: ["a", "b"])
+        cluster.run(.seconds(15))
+        #expect(isTogether(cluster) && all.allSatisfy { cluster.hosts(of: $0.id).isEmpty })
+        cluster.run(.seconds(10))
+        #expect(all.allSatisfy { cluster.hosts(of: $0.id) == cluster.hosts(of: "root") })
+    }
+
     @Test("a tree follows its root through a move, a drain and a crash", arguments: [0, 1, 2])
     func placement(strategy: Int) throws {
         let strategies: [any DistributionStrategy] = [RendezvousHashing(), .loadBalancer(), FirstMember()]

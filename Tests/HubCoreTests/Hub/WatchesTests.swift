@@ -197,6 +197,6 @@ extension HubCluster {
     }
 
     fileprivate func ends(on node: NodeName) -> [ProcessEnd.Reason] {
-        self[node].notes.compactMap { if case .watchEnded(_, let reason) = $0 { reason } else { nil } }
+        self[node].notes.compactMap { if case .watchEnded(_, let end) = $0 { end.reason } else { nil } }
     }
 }

@@ -101,7 +101,8 @@ struct RegistryTests {
         world.run(for: .milliseconds(2))
         #expect(world.nodes[0].since(request, at: world.now) == request)
         let ahead = Stamp(time: request.time + 1 << 40, incarnation: request.incarnation)
-        #expect(world.nodes[0].since(ahead, at: world.now) == nil)
+        // While a clock is far ahead, stamps show no delay, so every request may be late.
+        #expect(world.nodes[0].since(ahead, at: world.now) == ahead)
     }
 
     @Test("a stamp more than a year ahead is refused, counted and reported")

@@ -27,7 +27,7 @@ struct VacancyTests {
     private func waits(_ child: ChildID, in world: inout RegistryWorld) -> Bool {
         guard let slot = world.slot(child, on: 1) else { return false }
         let now = world.now
-        return world.nodes[1].awaitsUnseenHost(of: slot, at: now)
+        return world.nodes[1].awaitsUnseenHost(of: slot, at: now) || world.nodes[1].awaitsKnownCopies(at: now)
     }
 
     private func questions(_ world: RegistryWorld) -> Int {

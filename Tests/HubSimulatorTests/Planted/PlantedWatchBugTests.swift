@@ -36,7 +36,7 @@ struct PlantedWatchBugTests {
             machine.handle(event, at: now, into: &effects)
             guard bug == .takesPauseForEnd, case .instanceEnded(let instance, _) = event else { return }
             for watch in open[seat] ?? [] where watch.start.child == instance.child {
-                effects.append(.tell(.watchEnded(watch, .stopped)))
+                effects.append(.tell(.watchEnded(watch, ProcessEnd(id: watch.start.child, reason: .stopped))))
             }
         }
     }

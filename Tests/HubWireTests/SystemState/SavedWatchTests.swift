@@ -57,11 +57,11 @@ struct SavedWatchTests {
         var first = writer()
         first.scheduler.watch(watch("a"))
         let early = opened(by: &first.scheduler)
-        first.scheduler.heard(early[0], .gaveUp)
+        first.scheduler.heard(early[0], ProcessEnd(id: early[0].start.child, reason: .gaveUp))
         var second = try successor(of: &first)
         let late = opened(by: &second.scheduler)
-        second.scheduler.heard(early[0], .gaveUp)
-        for _ in 1...2 { second.scheduler.heard(late[0], .stopped) }
+        second.scheduler.heard(early[0], ProcessEnd(id: early[0].start.child, reason: .gaveUp))
+        for _ in 1...2 { second.scheduler.heard(late[0], ProcessEnd(id: late[0].start.child, reason: .stopped)) }
         _ = opened(by: &second.scheduler)
         var third = try successor(of: &second)
         #expect(opened(by: &third.scheduler) == [])
@@ -72,7 +72,7 @@ struct SavedWatchTests {
     func ended() {
         var scheduler = writer().scheduler
         for child in ["a", "b"] { scheduler.watch(watch(child)) }
-        for open in opened(by: &scheduler) { scheduler.heard(open, .gaveUp) }
+        for open in opened(by: &scheduler) { scheduler.heard(open, ProcessEnd(id: open.start.child, reason: .gaveUp)) }
         scheduler.watch(watch("b"))
         #expect(opened(by: &scheduler).map(\.start.child) == ["b"] && scheduler.state.timers.count == 1)
         scheduler.unwatch("a")
@@ -83,7 +83,7 @@ struct SavedWatchTests {
     func many() {
         var scheduler = writer().scheduler
         for number in 0..<500 { scheduler.watch(watch("\(number)")) }
-        for open in opened(by: &scheduler) { scheduler.heard(open, .stopped) }
+        for open in opened(by: &scheduler) { scheduler.heard(open, ProcessEnd(id: open.start.child, reason: .stopped)) }
         var fired: [String] = []
         while let timer = scheduler.next(at: .zero, wall: 1, isInTurn: false).timers.first {
             #expect(scheduler.state.timers.count <= Limits.firingTimers)

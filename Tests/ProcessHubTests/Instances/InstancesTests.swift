@@ -236,7 +236,7 @@ struct InstancesTests {
                     case .ended(let one, let reason): ["ended \(one.child), \(reason)"]
                     case .outdated(let one, _): ["outdated \(one.child)"]
                     case .slept(let one): ["slept \(one.child)"]
-                    case .kept, .refusedState: [String]()
+                    case .kept, .refusedState, .initializerAwaits, .awaitsChildren: [String]()
                     case .waits, .confirmed, .letGo, .defersMoves, .made, .took, .sealed, .notSealed, .stopEnded:
                         ["unexpected"]
                     }

@@ -71,6 +71,17 @@ enum StateHandoverGuide {
         distributed func isPlaying() -> Bool { state.isPlaying }
     }
 
+    distributed actor Referee: HubProcess {
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        // Doc: StateHandover.md
+        func run() async throws {
+            let timeLeft = try await context.moveIsDue()
+            print("the round ends in \(timeLeft) at the latest")
+        }
+        // Doc: end
+    }
+
     distributed actor Poll: Handover {
         private var votes: [String: Int] = [:]
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }

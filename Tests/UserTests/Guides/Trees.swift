@@ -11,12 +11,14 @@ enum TreesGuide {
     /// Devices that send one reading on each connection, and then keep it open.
     final class Devices: FirstProcessGuide.Devices {
         let open = Mutex<[ChildID]>([])
+        let connections = Mutex(0)
         let broken = Mutex<ChildID?>(nil)
 
         func connect(to station: ChildID) async throws -> AsyncThrowingStream<Int, any Error> {
             if broken.withLock({ $0 }) == station { throw Station.Disconnected() }
             let (readings, device) = AsyncThrowingStream.makeStream(of: Int.self)
             open.withLock { $0.append(station) }
+            connections.withLock { $0 += 1 }
             device.onTermination = { _ in
                 self.open.withLock { if let index = $0.firstIndex(of: station) { $0.remove(at: index) } }
             }
@@ -28,39 +30,54 @@ enum TreesGuide {
     typealias Station = FirstProcessGuide.Station
 
     // Doc: Trees.md
-    distributed actor Site: HubProcess {
+    distributed actor Site: Handover {
         struct Arguments: Codable, Sendable { var stations: [String] }
-        private let stations: [String]
+        private var unstarted: [ChildID] = []
 
-        init(_ arguments: Arguments, actorSystem: HubActorSystem) {
+        init(_ arguments: Arguments, actorSystem: HubActorSystem) async {
             self.actorSystem = actorSystem
-            stations = arguments.stations
+            unstarted = arguments.stations.map { "\(context.id.child)/\($0)" }
         }
 
         func run() async throws {
-            let site = context.id.child
-            let children = stations.map { Child(Station.self, id: "\(site)/\($0)", parent: site) }
-            _ = try await context.hub.start(children, options: .init(existing: .keep)).result.get()
+            let children = unstarted.map { Child(Station.self, id: $0, parent: context.id.child) }
+            let result = try await context.hub.start(children, options: .init(existing: .keep)).result
+            unstarted = result.errors.map(\.child)
         }
+
+        func prepareHandoverState() -> [ChildID] { unstarted }
+        func alterHandoverState(_ received: [ChildID]) { unstarted = received }
     }
     // Doc: end
 
     // Doc: Trees.md
-    /// Closes as a whole once one of its stations has given up.
-    distributed actor Depot: HubProcess {
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed actor Depot: Handover {
+        struct State: Codable { var unstarted: [ChildID] = [], restarts = 0 }
+        private var state = State()
+
+        static func configure(restarts: inout RestartSettings) { restarts.restartsChildren = true }
+
+        init(_: NoArguments, actorSystem: HubActorSystem) async {
+            self.actorSystem = actorSystem
+            state.unstarted = ["north", "south"].map { "\(context.id.child)/\($0)" }
+        }
 
         func run() async throws {
             let (hub, depot) = (context.hub, context.id.child)
-            let children = ["north", "south"].map { Child(Station.self, id: "\(depot)/\($0)", parent: depot) }
-            _ = try await hub.start(children, options: .init(existing: .keep)).result.get()
-            let stations = try children.map { try hub.process($0.id, as: Station.self) }
+            let children = state.unstarted.map { Child(Station.self, id: $0, parent: depot) }
+            state.unstarted = try await hub.start(children, options: .init(existing: .keep)).result.errors.map(\.child)
+            let stations = try hub.knownChildren(of: depot).map { try hub.process($0.id, as: Station.self) }
             try await watch(stations) { try await $0.ended($1) }
         }
 
-        distributed func ended(_ end: ProcessEnd) {
-            if end.reason == .gaveUp { context.stop() }
+        distributed func ended(_ end: ProcessEnd) async throws {
+            guard end.reason == .gaveUp else { return }
+            state.restarts += 1
+            if state.restarts > 3 { context.stop() } else { try await context.hub.restart(context.id.child) }
         }
+
+        func prepareHandoverState() -> State { state }
+        func alterHandoverState(_ received: State) { state = received }
     }
     // Doc: end
 
@@ -99,19 +116,37 @@ struct TreesGuideTests {
         }
     }
 
-    @Test("a depot closes with its other station once one has given up")
+    @Test("a station that cannot start keeps no other from running and being watched, and a stopped one stays stopped")
+    func partly() async throws {
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [TreesGuide.Depot.self, TreesGuide.Station.self, TreesGuide.Site.self]
+            $0.dependencies[(any FirstProcessGuide.Devices).self] = TreesGuide.Devices()
+        } body: { cluster in
+            let hub = cluster.hub
+            try await hub.start(TreesGuide.Site.self, id: "depot/north", .init(stations: []))
+            try await hub.start(TreesGuide.Depot.self, id: "depot")
+            try await eventually { try await hub.pending(of: "depot").watches.map(\.id) == ["depot/south"] }
+            try await hub.stop("depot/south")
+            try await hub.stop("depot/north")
+            try await hub.restart("depot")
+            try await eventually { hub.knownChildren(of: "depot").map(\.id) == ["depot/north"] }
+        }
+    }
+
+    @Test("a depot restarts all its stations once one has given up, and closes if that keeps happening")
     func depot() async throws {
         let devices = TreesGuide.Devices()
         try await withTestCluster(nodes: 2) {
             $0.processes = [TreesGuide.Depot.self, TreesGuide.Station.self]
             $0.dependencies[(any FirstProcessGuide.Devices).self] = devices
-            $0.restarts.giveUpAfter = 2
+            $0.restarts.giveUpAfter = 1
         } body: { cluster in
             _ = try await cluster.hub.start(TreesGuide.Depot.self, id: "depot")
             try await eventually { devices.open.withLock { $0.count } == 2 }
             devices.broken.withLock { $0 = "depot/north" }
             try? await cluster.hub.restart("depot/north")
             try await eventually { cluster.hub.knownChild("depot") == nil && devices.open.withLock { $0.isEmpty } }
+            #expect(devices.connections.withLock { $0 } > 2)
         }
     }
 }
