@@ -251,7 +251,8 @@ extension Hosting {
             hub.view?.contains(host) == false,
             let child = hub.registry.child(of: slot)
         else { return }
-        let operationID = RequestID(node: hub.incarnation)
+        // The entry keeps its operation, whose answer may still be waiting for holders.
+        let operationID = hub.registry.operationID(of: slot)
         _ = hub.registry.setDesired(
             .running(child, placedOn: []), since: hub.registry.since(of: slot), for: child.id, operationID: operationID,
             at: hub.now,

@@ -133,6 +133,8 @@ package struct OpenChunk: Hashable, Sendable {
     /// The positions of the children that were sent more than once. Even one recipient may have forwarded them to
     /// different nodes.
     fileprivate var repeated: Set<UInt8> = []
+    /// The missed children for which another node may carry out an earlier request.
+    fileprivate var doubted: Set<UInt8> = []
 
     package struct Sent: Hashable, Sendable {
         var nodes: [NodeName?]
@@ -326,16 +328,20 @@ extension AskedOperation {
             open[position].items[Int(place)] == .waiting
         else { return false }
         var outcome = outcome
-        if case .failed(let fault) = outcome, open[position].repeated.contains(place),
-            fault.dependsOnNode
-                || (work.isStart && !work.isSpeculative && fault.dependsOnRegistry && open[position].sent?.view != view)
-        {
+        if case .failed(let fault) = outcome, mayBeCarriedOut(place, at: position, despite: fault, view: view) {
             outcome = .failed(afterEarlierRequest(fault))
         } else if case .change = work, case .failed(.refused(let why)) = outcome, stamp != .zero {
             outcome = .failed(.inDoubt(.refused(why)))
         }
         open[position].items[Int(place)] = .unseen(outcome, stamp)
         return true
+    }
+
+    /// Whether another node may carry out an earlier request for the child, although this answer is a refusal.
+    private func mayBeCarriedOut(_ place: UInt8, at position: Int, despite fault: ChildFault, view: UInt64) -> Bool {
+        guard open[position].repeated.contains(place) else { return false }
+        let writesEntry = if case .change = work { true } else { work.isStart && !work.isSpeculative }
+        return fault.dependsOnNode || (writesEntry && fault.dependsOnRegistry && open[position].sent?.view != view)
     }
 
     /// What the caller is told of a refusal if an earlier request for the child is unanswered. A wake's callers need only
@@ -400,7 +406,7 @@ extension AskedOperation {
     func isRepeated(_ chunk: UInt32) -> Bool { originals[chunk] != nil }
 
     /// Moves these children to a new chunk. An owner gives the same answer to every request for one chunk.
-    mutating func split(missed places: [UInt8], from number: UInt32, retryAt: Instant) {
+    mutating func split(missed places: [UInt8], from number: UInt32, retryAt: Instant, view: UInt64 = 0) {
         guard phase == .asking, let old = position(of: number) else { return }
         var chunk = OpenChunk(
             number: UInt32(work.count / Limits.operationChunk + 1 + originals.count), retryAt: retryAt)
@@ -409,6 +415,7 @@ extension AskedOperation {
             open[old].items[Int(place)] = .done
             chunk.items[Int(place)] = .missed
             chunk.waiting += 1
+            if mayBeCarriedOut(place, at: old, despite: .unknown, view: view) { chunk.doubted.insert(place) }
         }
         guard chunk.waiting > 0 else { return }
         originals[chunk.number] = originals[number] ?? number
@@ -431,7 +438,8 @@ extension AskedOperation {
         var unknown: [UInt8] = []
         for place in open[position].missedPlaces {
             let isAsleep = sleepers[id(chunk: number, place: place)] != nil
-            open[position].items[Int(place)] = isAsleep ? .waiting : .unseen(.failed(.unknown), .zero)
+            let fault = open[position].doubted.contains(place) ? ChildFault.inDoubt(.unknown) : .unknown
+            open[position].items[Int(place)] = isAsleep ? .waiting : .unseen(.failed(fault), .zero)
             if !isAsleep { unknown.append(place) }
         }
         return unknown

@@ -88,7 +88,8 @@ extension Requests {
             let idle = operation.work.idleTime(at: operation.index(chunk: item.chunk, place: item.place))
             guard
                 shows(outcome, stamp, of: child, askedAt: operation.stamp, &hub)
-                    || mayHaveSlept(item, after: idle, since: stamp, &hub)
+                    || mayHaveSlept(item, after: idle, since: stamp, &hub),
+                !awaitsEarlierStop(item, outcome, stamp, of: child, &hub)
             else {
                 awaited[child, default: []].append(item)
                 continue
@@ -98,6 +99,20 @@ extension Requests {
             if operation.releaseChildren(of: child, at: hub.now) { runnable.append(number) }
         }
         return (settled, didAny)
+    }
+
+    /// Whether an unregistered child was stopped, and this node still lists it, as after a partition. The tombstone of an
+    /// earlier stop is then on its way. The wait is short, because the entry may also have raced the stop.
+    private func awaitsEarlierStop(
+        _ item: UnseenItem, _ outcome: ChildOutcome, _ erased: Stamp, of id: ChildID, _ hub: inout HubContext
+    ) -> Bool {
+        guard case .stopped(_, holders: 0) = outcome, let slot = hub.registry.slot(of: id),
+            hub.registry.desired(of: slot) == .running, hub.registry.isRegistered(slot),
+            hub.registry.since(of: slot) <= erased, case let end = item.since.advanced(by: Limits.operationRetry),
+            hub.now < end
+        else { return false }
+        hub.due.add(.child(hub.registry.reference(to: slot)), at: end)
+        return true
     }
 
     /// Whether a started child may be asleep again. Sleeps are not replicated, so its entry may then never arrive here.

@@ -156,7 +156,7 @@ extension Requests {
         _ places: [UInt8], of chunk: UInt32, _ operation: inout AskedOperation, _ hub: inout HubContext
     ) {
         let time = operation.isRepeated(chunk) ? hub.now.advanced(by: Limits.storeRetry) : hub.now
-        operation.split(missed: places, from: chunk, retryAt: time)
+        operation.split(missed: places, from: chunk, retryAt: time, view: hub.view?.version ?? 0)
         hub.due.add(.operation(operation.key.sequence), at: time)
         runnable.append(operation.key.sequence)
     }

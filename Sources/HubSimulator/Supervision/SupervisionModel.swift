@@ -61,7 +61,11 @@ package struct SupervisionModel {
         let steps = possible.family(of: id, in: span).flatMap { possible[$0] }.filter { step in
             if case .change = step.verb { return false }
             // One that fails may have ended an instance first.
-            let hasActed = ![.alreadyStarted, .refused, .gaveUp, .deferred].contains(step.answer)
+            // So may an update that a stop has overtaken, and that has then met the id's next start.
+            let isOvertaken =
+                step.spec?.existing == .update && step.answer == .alreadyStarted
+                && !possible.ends(after: step, before: step.answered).isEmpty
+            let hasActed = isOvertaken || ![.alreadyStarted, .refused, .gaveUp, .deferred].contains(step.answer)
             return step.verb != .watch && hasActed && step.span.overlaps(span)
         }
         return steps.count + instances(of: id, in: span).count(where: \.hasFailed)
