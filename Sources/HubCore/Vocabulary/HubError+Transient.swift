@@ -6,6 +6,6 @@ extension HubError.Code {
 
     private static let transient: Set<Self> = [
         .overloaded, .deadlineExceeded, .expired, .connectionLost, .processStopped, .notActive, .notStored,
-        .partitioned, .noOwner, .nodeStopped, .stale, .backingOff,
+        .partitioned, .noOwner, .nodeStopped, .stale, .backingOff, .deferred,
     ]
 }

@@ -59,7 +59,7 @@ extension Hub {
         StartOperation(tracker: runtime.start(children, options), hub: self)
     }
 
-    /// Stops one child and its descendants, and waits until they are stopped.
+    /// Stops one child and its descendants, which end before it, and waits until they are stopped.
     ///
     /// The instance ends wherever it runs, and only a new start brings the child back. Cancelling the task cancels
     /// neither the wait nor the stop. A process may stop itself: this method returns, and the process ends after the
@@ -94,7 +94,8 @@ extension Hub {
     ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/invalidConfiguration`` if no member of this name takes children of its kind, and
-    ///   ``HubError/Code/deadlineExceeded``, in which case the target is recorded and the child moves when it can.
+    ///   ``HubError/Code/deferred`` or ``HubError/Code/deadlineExceeded``, in which case the target is recorded and the
+    ///   child moves when it can.
     public func move(
         _ id: ChildID, to node: NodeName, deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {

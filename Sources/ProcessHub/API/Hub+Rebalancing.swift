@@ -6,7 +6,8 @@ public import HubCore
 public struct RebalanceResult: Sendable {
     /// The moves that were made, or that a dry run would make.
     public fileprivate(set) var moves: [RebalanceMove] = []
-    /// The other moves. After ``HubError/Code/deadlineExceeded``, the process may still move when it can.
+    /// The other moves. After ``HubError/Code/deferred`` or ``HubError/Code/deadlineExceeded``, the process may still
+    /// move when it can.
     public fileprivate(set) var failures: [(move: RebalanceMove, error: HubError)] = []
 
     /// Returns the moves if none has failed, and otherwise throws the first failure.

@@ -167,7 +167,8 @@ extension Deploys {
                 guard await move.isOver.wait(atMost: Limits.methodRetries.pause) else { continue }
                 switch move.outcome.withLock({ $0 }) {
                 case .success: return true
-                case .failure(let error) where [.deadlineExceeded, .connectionLost].contains(error.code): throw late
+                case .failure(let error) where [.deadlineExceeded, .deferred, .connectionLost].contains(error.code):
+                    throw late
                 case .failure: return false
                 case nil: break
                 }
@@ -214,7 +215,9 @@ extension Deploys {
                     handler.systemStates.log(
                         "an entity cannot move to a node that has the method of a call", child, ["why": error.message])
                     // The move has timed out, perhaps because the target cannot read the state. Remove the pin.
-                    if error.code == .deadlineExceeded { _ = try? runtime.pinTemporarily(child, to: nil) }
+                    if [.deadlineExceeded, .deferred].contains(error.code) {
+                        _ = try? runtime.pinTemporarily(child, to: nil)
+                    }
                 }
             }
             state.withLock { $0.moves[key] = nil }
