@@ -479,6 +479,9 @@ extension Hosting {
             case .offered: declined(index, &hub)
             case .handing: handleRejectedState(index, move, &hub)
             case .sealing: break  // ignored; the transfer that follows times out
+            // Another node of that name cannot speak for the member, which may be running the child. The offer is
+            // repeated, so a restarted target is heard once it is the member.
+            case .committed where mayBeDeclined(move, &hub) && hub.view?[peer]?.incarnation != incarnation: break
             // Back off, because the target may keep failing to apply a newer state.
             case .committed where move.isRepeated && phase(index) == .given: stay(index, &hub)
             case .committed: if mayBeDeclined(move, &hub) { moveElsewhere(index, &hub) }
