@@ -32,21 +32,24 @@ enum TreesGuide {
     // Doc: Trees.md
     distributed actor Site: Handover {
         struct Arguments: Codable, Sendable { var stations: [String] }
-        private var unstarted: [ChildID] = []
+        private let stations: [String]
+        private var started: Set<ChildID> = []
 
-        init(_ arguments: Arguments, actorSystem: HubActorSystem) async {
+        init(_ arguments: Arguments, actorSystem: HubActorSystem) {
             self.actorSystem = actorSystem
-            unstarted = arguments.stations.map { "\(context.id.child)/\($0)" }
+            stations = arguments.stations
         }
 
         func run() async throws {
-            let children = unstarted.map { Child(Station.self, id: $0, parent: context.id.child) }
+            let site = context.id.child
+            let unstarted = Set<ChildID>(stations.map { "\(site)/\($0)" }).subtracting(started)
+            let children = unstarted.map { Child(Station.self, id: $0, parent: site) }
             let result = try await context.hub.start(children, options: .init(existing: .keep)).result
-            unstarted = result.errors.map(\.child)
+            started.formUnion(unstarted.subtracting(result.errors.map(\.child)))
         }
 
-        func prepareHandoverState() -> [ChildID] { unstarted }
-        func alterHandoverState(_ received: [ChildID]) { unstarted = received }
+        func prepareHandoverState() -> Set<ChildID> { started }
+        func alterHandoverState(_ received: Set<ChildID>) { started = received }
     }
     // Doc: end
 
@@ -113,6 +116,24 @@ struct TreesGuideTests {
             #expect(try cluster.host(of: "berlin/north") == cluster.host(of: "berlin"))
             #expect(try await TreesGuide.moveAndStop(in: cluster.hub).sorted() == ["berlin/north", "berlin/south"])
             #expect(devices.open.withLock { $0.isEmpty })
+        }
+    }
+
+    @Test("a site with new arguments starts the added station, and not one that was stopped")
+    func added() async throws {
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [TreesGuide.Site.self, TreesGuide.Station.self]
+            $0.dependencies[(any FirstProcessGuide.Devices).self] = TreesGuide.Devices()
+        } body: { cluster in
+            let hub = cluster.hub
+            try await TreesGuide.start(in: hub)
+            try await eventually { hub.knownChildren(of: "berlin").count { $0.host != nil } == 2 }
+            try await hub.stop("berlin/south")
+            let site = Child(TreesGuide.Site.self, id: "berlin", .init(stations: ["north", "south", "west"]))
+            try await hub.start([site], options: .init(existing: .update)).result.get()
+            try await eventually {
+                hub.knownChildren(of: "berlin").map(\.id).sorted() == ["berlin/north", "berlin/west"]
+            }
         }
     }
 
