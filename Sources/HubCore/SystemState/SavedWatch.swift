@@ -81,12 +81,10 @@ package struct SavedWatch: Hashable, Sendable {
     /// The call that reports an end. The cause follows the reason, unless 2.0 has recorded the call.
     func call(with end: ProcessEnd) -> SavedCall {
         var call = then.call
-        let key: [UInt8] = [0x65] + "cause".utf8
-        if let text = end.cause?.text.utf8, call.arguments.dropFirst(then.offset).starts(with: key + [0x60]) {
-            // The head of a text in CBOR, in its shortest form.
-            let (high, low) = (UInt8(truncatingIfNeeded: text.count >> 8), UInt8(truncatingIfNeeded: text.count))
-            let head: [UInt8] = text.count < 24 ? [0x60 + low] : high == 0 ? [0x78, low] : [0x79, high, low]
-            call.arguments.replaceSubrange(then.offset + key.count...then.offset + key.count, with: head + text)
+        let key = CallBack.encoded("cause")
+        let empty = key + CallBack.encoded("")
+        if let text = end.cause?.text, call.arguments.dropFirst(then.offset).starts(with: empty) {
+            call.arguments.replaceSubrange(then.offset..<then.offset + empty.count, with: key + CallBack.encoded(text))
         }
         return CallBack(call, answerAt: then.offset).call(with: .ended(end.reason))
     }

@@ -168,9 +168,17 @@ package struct CallBack: Hashable, Sendable {
             case .value(let bytes): [0x82, 0] + bytes
             case .thrown(let bytes): [0x82, 1] + bytes
             case .givenUp(let outcome): [0x82, 2, outcome.rawValue]
-            case .ended(let reason): [0x60 + UInt8(reason.rawValue.utf8.count)] + reason.rawValue.utf8
+            case .ended(let reason): CallBack.encoded(reason.rawValue)
             }
         }
+    }
+
+    /// A text of less than 64 KiB in CBOR, in its shortest form.
+    static func encoded(_ text: String) -> [UInt8] {
+        let count = text.utf8.count
+        let (high, low) = (UInt8(truncatingIfNeeded: count >> 8), UInt8(truncatingIfNeeded: count))
+        let head: [UInt8] = count < 24 ? [0x60 + low] : high == 0 ? [0x78, low] : [0x79, high, low]
+        return head + text.utf8
     }
 
     package let call: SavedCall
