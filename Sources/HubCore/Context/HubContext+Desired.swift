@@ -31,6 +31,14 @@ extension HubContext {
         return "it has \(what), so its metadata may have at most \(Limits.metadataBytesBesideReserved) bytes"
     }
 
+    /// Why the child cannot have its tags: a broadcast would not find it while it sleeps (``SleeperScan``).
+    func refusal(ofTagsOf child: Child) -> String? {
+        guard child.idle != nil, !child.tags.isEmpty, let kind = child.id.entityName?.kind, kind != child.kind,
+            settings.entities.contains(kind)
+        else { return nil }
+        return "it has tags and may sleep, so its id must not begin like those of the entity \(kind): choose another id"
+    }
+
     /// Writes a child's tombstone. It covers only the current start, so a later start that has not reached this node
     /// still wins.
     ///

@@ -14,8 +14,8 @@ struct TreeEnd: Equatable, Sendable {
         case shared
     }
 
-    /// Except with `shared`, the stop is not certain yet. So the descendants keep their states, and start again if it is
-    /// given up. They are erased as orphans, after the parent's tombstone.
+    /// Except with `shared`, the stop is not certain yet. So the descendants keep their states, and start again if it
+    /// is given up. They are erased as orphans, after the parent's tombstone.
     var cause: Cause
     let instance: InstanceID
     /// When the parent stops waiting.

@@ -31,7 +31,7 @@ extension Hosting {
             && awaitedByInitializers[parent]?.contains(hub.registry.id(of: slot)) != true
     }
 
-    /// Whether a parent's initializer runs or is about to, and the last one has not failed, or the parent is being stopped.
+    /// Whether the parent is being stopped, or its initializer runs or is about to and the last one has not failed.
     func holdsChildrenBack(_ parent: Slot, _ hub: borrowing HubContext) -> Bool {
         guard let own = children[parent] else { return false }
         if hub.stops[hub.registry.id(of: parent)] != nil { return true }

@@ -487,6 +487,9 @@ extension HubMachine {
         }
         child.metadata = item.metadata ?? child.metadata
         child.tags = item.tags ?? child.tags
+        if item.tags != nil, let why = hub.refusal(ofTagsOf: child) {
+            return acknowledgements.say(.decided(.failed(.refused(why)), stamp: .zero), place, &hub)
+        }
         guard let nodes = hub.nodes(placedOn, after: item) else {
             return acknowledgements.say(.decided(.failed(.refused("it is pinned")), stamp: .zero), place, &hub)
         }

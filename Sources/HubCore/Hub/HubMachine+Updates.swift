@@ -21,7 +21,7 @@ extension HubMachine {
         let isAtRest = hosting.updates[slot] == nil && !hosting.isOutdated(slot, &hub)
         let updated = child.updated(to: item.child)
         if isAtRest, child.kind == item.child.kind, updated == child { return false }
-        var fault = isAtRest ? refusal(toUpdate: child, slot, to: item.child.kind) : nil
+        var fault = isAtRest ? refusal(toUpdate: updated, slot, to: item.child.kind) : nil
         let restarts = isAtRest && fault == nil && updated.arguments != child.arguments
         let verdict = restarts ? hosting.deferUpdate(of: slot, request, &hub) : .goesOn
         if verdict == .fails { fault = .startFailed(.deferredUpdate, on: hub.node) }
@@ -43,6 +43,7 @@ extension HubMachine {
     private mutating func refusal(toUpdate child: Child, _ slot: Slot, to kind: ProcessKind) -> ChildFault? {
         if child.kind != kind { return .alreadyStarted(hub.activation(of: slot)) }
         if isDeclared(child.id) { return .refused(Declarations.refusalOfUpdate) }
+        if let why = hub.refusal(ofTagsOf: child) { return .refused(why) }
         guard let penalty = hub.penalty(of: slot) else { return nil }
         return .startFailed(StartFault(penalty.errorCode, penalty.reason), on: hub.node)
     }

@@ -4,6 +4,7 @@
 ///
 /// A store lists its states by id, and an entity's id begins with its kind. So each kind of entity is one range of ids,
 /// which is either all that must be read, or skipped. Pages begin short, because one may run into such a range.
+/// The hub gives no tags to another kind's process that may sleep in one.
 package struct SleeperScan: Equatable, Sendable {
     package struct Page: Equatable, Sendable {
         package let after: ChildID?

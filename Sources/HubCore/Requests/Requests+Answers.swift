@@ -101,8 +101,8 @@ extension Requests {
         return (settled, didAny)
     }
 
-    /// Whether an unregistered child was stopped, and this node still lists it, as after a partition. The tombstone of an
-    /// earlier stop is then on its way. The wait is short, because the entry may also have raced the stop.
+    /// Whether an unregistered child was stopped, and this node still lists it, as after a partition. The tombstone of
+    /// an earlier stop is then on its way. The wait is short, because the entry may also have raced the stop.
     private func awaitsEarlierStop(
         _ item: UnseenItem, _ outcome: ChildOutcome, _ erased: Stamp, of id: ChildID, _ hub: inout HubContext
     ) -> Bool {

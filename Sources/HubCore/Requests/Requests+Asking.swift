@@ -184,7 +184,10 @@ extension Requests {
         if case .change(let item) = work {
             return item.host == nil || hub.hasMemberWithoutParents ? hub.refusal(of: item) : nil
         }
-        if case .start(let children, _) = work, let why = hub.refusal(ofRequirement: children[index]) { return why }
+        if case .start(let children, let options) = work, case let child = children[index] {
+            if let why = hub.refusal(ofRequirement: child) { return why }
+            if let why = hub.refusal(ofTagsOf: child), options.sleepers[child.id] == nil { return why }
+        }
         return refusalForParent(work, index, &hub) ?? refusalOfUpdate(work, index, &hub)
     }
 

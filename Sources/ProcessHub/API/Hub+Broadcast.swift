@@ -43,9 +43,8 @@ extension Hub {
     ///     of the kind if it is an entity, and otherwise those of all processes that are none.
     ///   - concurrency: how many processes are called at once.
     ///   - call: makes the calls to one process.
-    /// - Throws: ``HubError`` if no majority of the members answers, or a store cannot be read. No process has been called then.
-    ///   ``HubError/Code/partitioned`` means that a member does not answer or there is no quorum, and
-    ///   ``HubError/Code/notStored`` that the sleepers cannot be read.
+    /// - Throws: ``HubError``: ``HubError/Code/partitioned`` if no majority of the members answers, and
+    ///   ``HubError/Code/notStored`` if the sleepers cannot be read. No process has been called then.
     public func broadcast<P: HubProcess, Value: Sendable>(
         tagged tag: String, as type: P.Type, includingSleepers: Bool = true, concurrency: Int = 256,
         _ call: @escaping @Sendable (P) async throws -> Value

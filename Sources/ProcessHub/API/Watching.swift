@@ -10,9 +10,9 @@ extension HubProcess {
     /// Has one of this process's methods called once, when another process has ended.
     ///
     /// The watch names the start that is current now, so a move, a restart or a failover is no end. If the process does
-    /// not run, the method is called at once, unless this node is about to start it as a declared child. The watch belongs to this process's state, like a send, and keeps it
-    /// awake. A new instance's watch replaces its predecessor's, and the same instance may repeat its own.
-    /// <doc:Trees> has an example.
+    /// not run, the method is called at once, unless this node is about to start it as a declared child. The watch
+    /// belongs to this process's state, like a send, and keeps it awake. A new instance's watch replaces its
+    /// predecessor's, and the same instance may repeat its own. <doc:Trees> has an example.
     ///
     /// This waits for one answer from the other members, because this node's registry may be behind. To watch many
     /// processes, pass them together.

@@ -100,7 +100,7 @@ extension HubRuntime {
         let tracker = OperationTracker(ids, refusing: refused)
         allowOwnStops(accepted, before: tracker)
         allowStopsByDescendants(of: accepted, before: tracker)
-        // A parent's children may call it while they end, so its code must not wait. It stops as with `context.finish()`.
+        // A parent's children may call it while they end, so its code must not wait. It stops as with `finish()`.
         let parents = calls.server.occupied(among: accepted, of: id).filter(calls.server.hasChildren)
         for parent in parents { calls.server.requestStop(of: parent.info, always: true) }
         defer { for parent in parents { tracker.stopArrived(at: parent.child, on: calls.name, of: accepted.count) } }

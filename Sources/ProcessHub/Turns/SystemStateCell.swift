@@ -230,7 +230,7 @@ extension SystemStateCell {
         turnEnded(commit, in: instance)
     }
 
-    /// See ``Scheduler/postponeStopIfNeeded(drainer:at:)``.
+    /// See ``Scheduler/postponeStopIfNeeded(drainer:isParent:at:)``.
     func postponeStopIfNeeded(of instance: Instance, isParent: Bool = false) -> Bool {
         guard instance.role == .active else { return false }
         begin(instance, isFirst: false)

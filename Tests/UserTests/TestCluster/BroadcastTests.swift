@@ -28,13 +28,17 @@ distributed actor BellRope: HubProcess {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 }
 
+distributed actor Belfry: Entity {
+    var state = 0
+}
+
 @Suite("Broadcast", .live)
 struct BroadcastTests {
     private func withBells(
         _ count: Int, store: (any HubStore)? = nil, _ body: (TestCluster) async throws -> Void
     ) async throws {
         try await withTestCluster(store: store == nil ? .none : .shared) {
-            $0.processes = [TowerBell.self, BellRope.self]
+            $0.processes = [TowerBell.self, BellRope.self, Belfry.self]
             if let store {
                 $0.store = store
                 $0.partition = .majority
@@ -100,6 +104,35 @@ struct BroadcastTests {
             let later = [UInt8](repeating: 0x7F, count: stored.version.count)
             _ = store.write([StoredRecord(key: stored.key, version: later, value: [0xFF, 1, 2])])
             #expect(codes(try await ring(cluster.hub)) == ["other": .notStored])
+        }
+    }
+
+    @Test("a process that may sleep among an entity's ids gets no tags, because no broadcast would find it there")
+    func amongEntities() async throws {
+        try await withBells(0, store: MemoryStore()) { cluster in
+            let hub = cluster.hub
+            func expectRefusal(_ work: () async throws -> Void) async {
+                let error = await #expect(throws: HubError.self) { try await work() }
+                #expect(error?.code == .invalidConfiguration && error?.message.contains("choose another id") == true)
+            }
+            func bell(_ id: ChildID, tags: Set<String>) throws -> TowerBell {
+                try hub.process(id, as: TowerBell.self, orStart: .init(), tags: tags, idle: .seconds(60))
+            }
+            await expectRefusal { _ = try await bell("Belfry:1/bell", tags: ["tower"]).ring() }
+            // A failed start is remembered for a moment.
+            try await eventually { (try? await bell("Belfry:1/bell", tags: []).ring()) == 1 }
+            #expect(try await bell("Steeple:1/bell", tags: ["tower"]).ring() == 1)
+            try await hub.start([Child(TowerBell.self, id: "Belfry:2/bell", tags: ["tower"])]).result.get()
+            for _ in ["awake", "asleep"] {
+                await expectRefusal { try await hub.update("Belfry:1/bell", tags: ["tower"]) }
+                await expectRefusal {
+                    let tagged = Child(TowerBell.self, id: "Belfry:1/bell", tags: ["tower"])
+                    let result = try await hub.start([tagged], options: .init(existing: .update)).result
+                    if let failure = result.errors.first { throw failure.error }
+                }
+                try await cluster.advance(by: .seconds(120))
+            }
+            #expect(try await ring(hub).get() == ["Belfry:2/bell": 1, "Steeple:1/bell": 2])
         }
     }
 
