@@ -13,6 +13,8 @@ extension HubContext {
     mutating func send(_ message: OperationMessage, to node: NodeName) {
         if node == self.node {
             enqueue(.operation(message), from: node, nil)
+        } else if case .asked = message, registry.isSuperseded(member: node) {
+            // It would reach another node of that name, which may have founded an empty cluster. The requester retries.
         } else if case .asked(let request) = message, request.isSpeculative, !registry.hasSummary(from: node),
             case .start(let items, _) = request.work
         {

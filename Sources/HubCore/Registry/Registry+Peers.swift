@@ -136,6 +136,11 @@ extension Registry {
     @inline(__always)
     func peer(_ incarnation: Incarnation) -> Int? { peers.indices.first { peers[$0].incarnation == incarnation } }
 
+    /// Whether another incarnation than the member's is connected under its name.
+    func isSuperseded(member: NodeName) -> Bool {
+        peers.contains { $0.isSuperseded && $0.isMember && $0.name == member }
+    }
+
     /// Schedules an early exchange. The node with the smaller name starts it, and the other is the fallback.
     mutating func scheduleEarlyExchange(_ index: Int, at now: Instant) {
         let due = node < peers[index].name ? now : now.advanced(by: timeout(index))
