@@ -218,10 +218,15 @@ package struct SupervisionModel {
 
     // MARK: - The order within a tree
 
+    /// The parent that every start which may be in effect has named.
+    private func parent(of id: String, in span: ClosedRange<Time>) -> String? {
+        let parents = Set(possible.starts(of: id, in: span).map { $0.spec?.parent })
+        return parents.count == 1 ? parents.first ?? nil : nil
+    }
+
     /// The instances of the parent on the same node at this time; none if the parent is in doubt.
     private func parents(of child: History.Instance, at time: Time) -> [History.Instance] {
-        let parents = Set(possible.starts(of: child.id, in: child.began...time).map { $0.spec?.parent })
-        guard parents.count == 1, case let parent?? = parents.first, hasRecovered(at: time) else { return [] }
+        guard let parent = parent(of: child.id, in: child.began...time), hasRecovered(at: time) else { return [] }
         return instances(of: parent, in: time...time).filter { $0.node == child.node }
     }
 
@@ -296,9 +301,13 @@ package struct SupervisionModel {
         if let stale = running.first(where: { !mayRun($0, in: span) }) {
             return (.outcome, "\(stale.name) runs, and no start in effect asks for that")
         }
-        let stop = possible[id].last { $0.verb == .stop && $0.answer == .done && $0.span.upperBound < span.lowerBound }
-        if let stop, look.oldestCall ?? .max < stop.span.lowerBound {
-            return (.outcome, "\(id) has a state from before \(stop.words)")
+        if let call = look.oldestCall {
+            let steps = possible[id] + (parent(of: id, in: call...call).map { possible[$0] } ?? [])
+            let stop = steps.last {
+                $0.verb == .stop && $0.answer == .done && call < $0.span.lowerBound
+                    && $0.span.upperBound < span.lowerBound
+            }
+            if let stop { return (.outcome, "\(id) has a state from before \(stop.words)") }
         }
         guard let kind = look.kind else {
             return possible.mayBeAbsent(id, in: span) ? nil : (.outcome, "\(id) is gone, and nothing has stopped it")
